@@ -39,7 +39,7 @@
  *   journal*.c, salvage.c  what the hub reads again after a restart of its node
  *   requests.c, drain.c    start, stop, restart, signal, pin and drain, on any node
  *   pending.c, outcomes.c  those that wait, and the answers of other nodes; asks.c: the questions
- *   leave.c                a node hands its children over and leaves
+ *   leave*.c               a node hands its children over and leaves
  *   reconcile.c            compares intents with what runs, and acts on each difference
  *   routine.c              the same, quickly, for children without troubles
  *   placement.c            where a child is, and where it belongs (rendezvous.c)

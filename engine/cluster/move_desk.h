@@ -12,6 +12,7 @@
 #include "engine/base/fifo.h"
 #include "engine/base/histogram.h"
 #include "engine/cluster/arrivals.h"
+#include "engine/cluster/leave_order.h"
 #include "engine/cluster/retention.h"
 
 struct ph_move_batch;
@@ -53,6 +54,7 @@ struct ph_move_desk {
     uint64_t first_join_ms; /* when the first of several nodes joined */
     uint64_t join_hold_ms;  /* until then moves wait for more of them */
     enum ph_moves_order order;
+    struct ph_leave_order leave_order;
 
     /* The review of all moves, see moves.c. */
     struct ph_transfer *review_at; /* the next one; NULL: no review is in progress */

@@ -215,7 +215,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         ph_entry_edit(entry)->retry_ms = 0;
     if (!last && ph_entry_unfit_rcu(entry, target))
         return; /* it would refuse; the row that takes its report back causes the next look */
-    if (!ph_move_may_begin(hub, entry, cluster->members[target]))
+    if ((last && ph_leave_order_holds(hub, entry)) ||
+        !ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
     bool places = !last && is_only_created(ph_entry_child(entry));
     if (!places)

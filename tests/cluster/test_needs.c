@@ -443,6 +443,46 @@ static void order_holds_when_the_handover_is_given_up(void **state)
     fc_destroy(c);
 }
 
+/* Only n1 may run `db` and `app`, and `app` takes its time to end. */
+static struct fake_cluster *with_tied_pair(void)
+{
+    struct fake_cluster *c = fc_create_settled(2, "shutdown.timeout=8s migration=cold");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "db", "on=n1"), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "app", "on=n1 after=db"), 1000), 0);
+    c->nodes[0]->lazy = "app";
+    return c;
+}
+
+/* They are handed over only to be kept, so to a user they are stopped. */
+static void tied_children_end_in_order_when_their_node_goes(void **state)
+{
+    (void)state;
+    for (unsigned ends = 0; ends < 2; ends++) {
+        struct fake_cluster *c = with_tied_pair();
+        struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : fc_leave(c, 0);
+        fc_run(c, 1000);
+        assert_int_equal(fake_state(fc_hub(c, 0), "app"), PH_STATE_MOVING);
+        assert_int_equal(fake_state(fc_hub(c, 0), "db"), PH_STATE_RUNNING);
+        fake_down(fc_hub(c, 0), "app", PH_EXIT_SIGNAL, 15);
+        assert_int_equal(fc_wait(c, op, 200), 0);
+        fc_destroy(c);
+    }
+}
+
+/* It needs the rest of the time to hand over its state. */
+static void tied_child_waits_for_a_quarter_of_the_time(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = with_tied_pair();
+    (void)fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 1900);
+    assert_int_equal(fake_state(fc_hub(c, 0), "db"), PH_STATE_RUNNING);
+    fc_run(c, 200);
+    assert_int_equal(fake_state(fc_hub(c, 0), "app"), PH_STATE_MOVING);
+    assert_int_equal(fake_state(fc_hub(c, 1), "db"), PH_STATE_BACKOFF);
+    fc_destroy(c);
+}
+
 /* `app` was running when its move began. It must not wait for `db`, which restarts meanwhile. */
 static void child_goes_on_after_a_failed_move(void **state)
 {
@@ -641,6 +681,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(needed_child_may_run_on_another_node),
+        cmocka_unit_test(tied_children_end_in_order_when_their_node_goes),
+        cmocka_unit_test(tied_child_waits_for_a_quarter_of_the_time),
         cmocka_unit_test(start_during_a_change_is_answered),
         cmocka_unit_test(start_of_a_waiting_child_outlasts_a_broken_link),
         cmocka_unit_test(failed_job_holds_a_child_on_another_node),
