@@ -43,6 +43,7 @@ struct ph_exit {
     int value;
     bool core;
     bool unasked;      /* it has not ended by an order to stop or save */
+    bool lease_over;   /* the keeper has killed it, or not started it, for that reason */
     bool unloadable;   /* it has failed to load the state that it was given, which is gone */
     int64_t next_ms;   /* of a job with `every=`: time of day of its next run; 0: none is planned */
     bool waits;        /* no end: `text` is what the child waits for before it starts */

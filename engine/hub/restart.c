@@ -290,6 +290,21 @@ static bool is_stranded(struct ph_hub *hub, const struct ph_child *child,
            !child->announced && hub->watch->may_run_elsewhere(hub, child);
 }
 
+/* The lease was renewed in time, but the keeper has heard of that too late. As after a fence, the
+ * child starts again whatever its policy. The pause lets the renewal arrive. `exit` is moved. */
+static void restart_after_lease(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
+                                uint64_t cause)
+{
+    enum { PAUSE_MS = 100 };
+    ph_super_publish_exit(hub, child, exit);
+    ph_super_record_of(child)->restarting = true;
+    ph_super_set_state(hub, child, PH_STATE_BACKOFF);
+    child->cause =
+        ph_hub_record(hub, "child_backoff", child->id, cause,
+                      "starts again in %d ms, which max_restarts does not count", PAUSE_MS);
+    ph_super_set_deadline(hub, child, PAUSE_MS);
+}
+
 /* An instance has ended by itself. Without a quorum the child is removed; if another node may run
  * it, that node gets it; then the restart policy decides. */
 void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
@@ -304,6 +319,11 @@ void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_ex
         ph_text_fini(&why);
         ph_free(exit);
         ph_super_lose_place(hub, child);
+        return;
+    }
+    if (exit->lease_over) {
+        ph_text_fini(&why);
+        restart_after_lease(hub, child, exit, seq);
         return;
     }
     if (ph_restart_hand_on(hub, child, exit, life_ms)) {

@@ -102,6 +102,7 @@ static void the_end_of_a_lease_kills_the_tree_and_is_named(void **state)
     struct place now = place_await_down(&place);
     ph_exit_describe(&now.exit, &told);
     assert_string_equal(ph_text_str(&told), "killed by SIGKILL: its node's lease ran out");
+    assert_true(now.exit.lease_over);
     assert_true(pid_is_gone(&pids[0]) && pid_is_gone(&pids[1]));
     ph_text_fini(&told);
     ph_process_destroy_any(place.process);
@@ -163,6 +164,7 @@ static void starts_are_refused_until_the_lease_is_renewed(void **state)
     assert_int_equal(now.ups, 0);
     assert_int_equal(now.exit.how, PH_EXIT_FAILED);
     assert_string_equal(now.exit.text, "its node's lease ran out before it was started");
+    assert_true(now.exit.lease_over);
     ph_monitor_stats_any(fixture->monitor, &stats);
     assert_int_equal(stats.spawned, 0);
     ph_monitor_lease_any(fixture->monitor, LEASE, ph_now_ms() + SOON_MS);

@@ -482,6 +482,13 @@ void fake_down(struct fake_hub *fake, const char *id, enum ph_exit_how how, int 
     fake_down_of(fake, id, instance_of(fake, id), how, value);
 }
 
+void fake_lease_over(struct fake_hub *fake, const char *id)
+{
+    struct ph_exit *exit = ph_alloc(sizeof *exit);
+    *exit = (struct ph_exit){.how = PH_EXIT_SIGNAL, .value = 9, .lease_over = true};
+    report(fake, PH_EVENT_CHILD_DOWN, id, instance_of(fake, id), exit);
+}
+
 void fake_hook_done(struct fake_hub *fake, uint64_t handler, int code, struct ph_spec *spec)
 {
     struct ph_event *event = ph_event_create(PH_EVENT_HOOK_DONE);

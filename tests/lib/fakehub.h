@@ -117,6 +117,7 @@ void fake_up_all(struct fake_hub *);
 /* Starts a child and reports it up; fails the test unless it runs then. */
 void fake_run_child(struct fake_hub *, const char *id, const char *spec);
 void fake_down(struct fake_hub *, const char *id, enum ph_exit_how, int value);
+void fake_lease_over(struct fake_hub *, const char *id); /* the keeper kills it for that */
 /* The same, posted for an instance that may be an old one. */
 void fake_down_of(struct fake_hub *, const char *id, uint32_t instance, enum ph_exit_how,
                   int value);

@@ -166,6 +166,25 @@ static void try_ends_when_the_child_is_handed_on(void **state)
     assert_int_equal(fake_count_calls(fake, FAKE_STOP, "c"), 0);
 }
 
+/* The hub had renewed the lease, so it is not fenced. A job has not ended by that, and a service
+ * has not crashed; nor when the keeper refuses the next start, too. */
+static void child_starts_again_if_the_keeper_has_missed_a_renewal(void **state)
+{
+    static const char *const specs[] = {"restart=temporary", "max_restarts=0", "every=1h"};
+    struct fake_hub *fake = *state;
+    for (size_t i = 0; i < PH_COUNT_OF(specs); i++) {
+        const char id[] = {(char)('a' + i), '\0'};
+        run_child(fake, id, specs[i]);
+        for (size_t starts = 2; starts <= 3; starts++) {
+            fake_lease_over(fake, id);
+            fake_advance(fake, 100);
+            assert_int_equal(fake_count_calls(fake, FAKE_START, id), starts);
+        }
+        fake_up(fake, id);
+        assert_state(fake, id, PH_STATE_RUNNING);
+    }
+}
+
 #define RETRY_TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -177,6 +196,7 @@ int main(void)
         RETRY_TEST(request_ends_the_wait_for_the_next_try),
         RETRY_TEST(start_that_never_ran_is_tried_again),
         RETRY_TEST(try_ends_when_the_child_is_handed_on),
+        RETRY_TEST(child_starts_again_if_the_keeper_has_missed_a_renewal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

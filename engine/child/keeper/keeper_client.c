@@ -447,11 +447,12 @@ static void translate_end(const struct ph_keeper_report *report, struct ph_exit 
         .how = report->how == PH_ENDED_CODE ? PH_EXIT_CODE : PH_EXIT_SIGNAL,
         .value = report->value,
         .core = report->how == PH_ENDED_CORE,
+        .lease_over = report->lease_over && report->how != PH_ENDED_CODE,
     };
     if (report->survivors)
         snprintf(exit->text, sizeof exit->text, "%" PRIu32 " leftover processes cannot be killed",
                  report->survivors);
-    else if (report->lease_over && exit->how == PH_EXIT_SIGNAL)
+    else if (exit->lease_over)
         snprintf(exit->text, sizeof exit->text, "its node's lease ran out");
     else if (report->leftovers)
         snprintf(exit->text, sizeof exit->text, "%" PRIu32 " leftover process%s killed",

@@ -440,7 +440,8 @@ void ph_program_explain(const struct ph_program *program, enum ph_keeper_stage s
         return;
     case PH_STAGE_LEASE:
         /* Not the program's fault: another attempt may succeed. */
-        *failure = (struct ph_exit){.how = PH_EXIT_FAILED, .value = PH_EREFUSED};
+        *failure =
+            (struct ph_exit){.how = PH_EXIT_FAILED, .value = PH_EREFUSED, .lease_over = true};
         snprintf(failure->text, sizeof failure->text,
                  "its node's lease ran out before it was started");
         return;
