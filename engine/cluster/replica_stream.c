@@ -35,10 +35,20 @@ bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
            hub->kind_of(spec)->can_prepare(spec);
 }
 
+/* Has a `restart` begun an instance since the one of that epoch? It leaves the intent as it is. */
+static bool was_restarted_since(const struct ph_entry *entry, uint64_t epoch)
+{
+    const struct ph_placement *at = ph_entry_first_rcu(entry);
+    while (at && ph_placement_claim(at).obeys <= epoch)
+        at = ph_placement_next_rcu(at);
+    return at != NULL;
+}
+
 bool ph_stream_is_warm(const struct ph_entry *entry)
 {
     const struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    return stream && (stream->clock == entry->clock || ph_entry_is_edit_of(entry, stream->clock));
+    return stream && (stream->clock == entry->clock || ph_entry_is_edit_of(entry, stream->clock)) &&
+           !was_restarted_since(entry, stream->epoch);
 }
 
 /* A replica that went just before this node found itself left out may have been promoted. */
@@ -94,12 +104,12 @@ static bool is_missed(const struct ph_hub *hub, const struct ph_entry *entry,
 {
     if (!dropped.clock || dropped.clock != entry->clock ||
         ph_entry_rare(entry)->anew > dropped.epoch || ph_entry_more(entry)->retained ||
-        !ph_stream_applies(hub, entry) || !ph_quorum_is_exclusive(hub))
+        !ph_stream_applies(hub, entry) || !ph_quorum_is_exclusive(hub) ||
+        was_restarted_since(entry, dropped.epoch))
         return false;
     for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
          at = ph_placement_next_rcu(at))
-        if (ph_placement_claim(at).obeys > dropped.epoch ||
-            ph_placement_state(at) == PH_STATE_STOPPING ||
+        if (ph_placement_state(at) == PH_STATE_STOPPING ||
             ph_placement_state(at) == PH_STATE_MOVING)
             return false;
     return hub->fenced || !ph_cluster_live_placement(hub->cluster, entry, 0);
@@ -350,6 +360,10 @@ static void drop(struct ph_hub *hub, struct ph_stream *stream)
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    if (stream && was_restarted_since(entry, stream->epoch)) { /* the placement may not last */
+        ph_text_fini(&stream->state);
+        stream->clock = 0;
+    }
     if (!has_use_here(hub, entry)) {
         if (stream)
             drop(hub, stream);

@@ -224,6 +224,23 @@ static void first_start_of_the_next_child_is_no_loss(void **state)
     finish(s, "born", 0);
 }
 
+/* The new instance, or its node, is lost before its first save has succeeded. */
+static void state_from_before_a_restart_does_not_return(void **state)
+{
+    (void)state;
+    for (unsigned loses_node = 0; loses_node < 2; loses_node++) {
+        struct scene s = create(MAJORITY, "", "old");
+        s.c->nodes[s.primary]->save_fails = "it is too early";
+        assert_int_equal(fc_wait(s.c, fake_restart(fc_hub(s.c, s.spare), "c-1"), 1000), 0);
+        fc_run(s.c, 5);
+        if (loses_node)
+            fc_kill(s.c, s.primary, false);
+        else
+            fc_crash(s.c, s.primary, "c-1");
+        finish(s, "born", 0);
+    }
+}
+
 /* States do not outlive all nodes, so their children start anew without a report. */
 static void restart_of_all_nodes_is_no_loss(void **state)
 {
@@ -247,6 +264,7 @@ int main(void)
         cmocka_unit_test(child_without_a_streamed_state_loses_none),
         cmocka_unit_test(request_that_drops_the_state_is_no_loss),
         cmocka_unit_test(first_start_of_the_next_child_is_no_loss),
+        cmocka_unit_test(state_from_before_a_restart_does_not_return),
         cmocka_unit_test(restart_of_all_nodes_is_no_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
