@@ -541,6 +541,30 @@ static bool goes_on_elsewhere(struct ph_pending *pending, enum ph_outcome outcom
                                           : pending->verb == PH_EVENT_START && code == PH_ESTOPPING;
 }
 
+/* A restart or a signal has come to the node that the child has just left. */
+static bool has_missed(const struct ph_pending *pending, int code)
+{
+    enum ph_event_type verb = pending->verb;
+    return code == PH_EGONE && ph_entry_spec_rcu(pending->entry) && verb == pending->job->verb &&
+           (verb == PH_EVENT_RESTART || verb == PH_EVENT_SIGNAL);
+}
+
+/* Asks its next node, or refuses as its former one did during the move. */
+static void follow(struct ph_hub *hub, struct ph_pending *pending)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_placement *at =
+        ph_cluster_live_placement(cluster, pending->entry, PH_NO_MEMBER);
+    if (!at || at->member == 0 || at->member == pending->member ||
+        !ph_member_is_linked(cluster->members[at->member])) {
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being moved: try again");
+        return;
+    }
+    pending->member = at->member;
+    ph_cluster_ask(cluster->members[at->member], pending->verb, pending->job->signal,
+                   pending->entry, pending->token);
+}
+
 void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     uint32_t count = ph_unpack_array(frame, PH_REQUESTS_MAX);
@@ -565,6 +589,8 @@ void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, stru
             outcome = PH_OUTCOME_CHANGED; /* the spec or the instance is new */
         if (goes_on_elsewhere(pending, outcome, code))
             ph_cluster_touch(hub, pending->entry);
+        else if (has_missed(pending, code))
+            follow(hub, pending);
         else if (code == 0 && is_overtaken(pending))
             ph_cluster_settle(hub, pending->entry);
         else {

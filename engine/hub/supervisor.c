@@ -482,7 +482,9 @@ static void failed_deadline(struct ph_hub *hub, struct ph_child *child, struct p
 static void stopped(struct ph_hub *hub, struct ph_child *child, const char *how)
 {
     if (child->supervision->again && hub->stopping) /* another node starts it, if any */
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is stopping");
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING,
+                        hub->cluster ? "its node ends: it starts on another one, if there is any"
+                                     : "the hub is stopping");
     if (!child->supervision->again || hub->stopping) {
         removed(hub, child, how);
         return;

@@ -97,6 +97,24 @@ static void child_whose_node_is_lost_in_its_stop_is_remembered(void **state)
     }
 }
 
+/* n3 still sees the child on n1. It asks n2 next if it has heard of that by the time of the answer.
+ */
+static void restart_that_misses_the_child_does_not_call_it_gone(void **state)
+{
+    (void)state;
+    for (unsigned hears = 0; hears < 2; hears++) {
+        struct fake_cluster *c = fc_create_settled(3, "migration=cold");
+        (void)fc_start_one(c, id);
+        c->pipes[0][2].late_ms = 100;
+        c->pipes[1][2].late_ms = hears ? 100 : 500;
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 50), 0);
+        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 2), id), 1000),
+                         hears ? 0 : PH_ESTOPPING);
+        assert_int_equal(c->nodes[1]->starts, 1 + hears);
+        fc_destroy(c);
+    }
+}
+
 /* The target has shown the child, but keeps nothing of a start that has failed. */
 static void child_that_fails_on_its_target_is_remembered(void **state)
 {
@@ -157,6 +175,7 @@ int main(void)
         TEST(child_that_fails_on_its_target_is_remembered),
         TEST(stopped_child_is_not_taken_over),
         cmocka_unit_test(child_whose_node_is_lost_in_its_stop_is_remembered),
+        cmocka_unit_test(restart_that_misses_the_child_does_not_call_it_gone),
         cmocka_unit_test(stop_does_not_wait_for_an_old_move),
 #undef TEST
     };
