@@ -9,6 +9,7 @@
 #include "ipc/control/control.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -36,9 +37,10 @@ enum {
     STACK_BYTES = 256 * 1024,
     READ_BYTES = 16 * 1024,
     EVENTS = 64,
-    PAUSE_MS = 1000, /* pause in accepting if there is no descriptor left */
-    STOP_MS = 500,   /* time for statements to end when the node stops */
-    LOOK_MS = 5000,  /* how often the file of the socket is checked */
+    PAUSE_MS = 1000,     /* pause in accepting if there is no descriptor left */
+    STOP_MS = 500,       /* time for statements to end when the node stops */
+    LATE_STOP_MS = 5000, /* the same if their client reads */
+    LOOK_MS = 5000,      /* how often the file of the socket is checked */
 };
 
 struct client {
@@ -664,15 +666,27 @@ void ph_control_renew(struct ph_control *control)
     wake(control);
 }
 
-/* Cancels all statements and waits for their threads. A thread that still writes to a client which
- * does not read is cut off after STOP_MS. */
+static struct timespec after_ms(long ms)
+{
+    struct timespec time;
+    clock_gettime(CLOCK_REALTIME, &time);
+    time.tv_nsec += ms % 1000 * 1000000;
+    time.tv_sec += ms / 1000 + time.tv_nsec / 1000000000;
+    time.tv_nsec %= 1000000000;
+    return time;
+}
+
+static bool has_room(int fd)
+{
+    struct pollfd polled = {.fd = fd, .events = POLLOUT};
+    return poll(&polled, 1, 0) == 1;
+}
+
+/* Cancels all statements and waits for their threads. A client that does not read is cut off after
+ * STOP_MS. With any other one the thread is only late, perhaps with the answer to `shutdown`. */
 static void end_clients(struct ph_control *control)
 {
-    struct timespec deadline;
-    clock_gettime(CLOCK_REALTIME, &deadline);
-    deadline.tv_nsec += (long)STOP_MS * 1000000;
-    deadline.tv_sec += deadline.tv_nsec / 1000000000;
-    deadline.tv_nsec %= 1000000000;
+    const struct timespec soon = after_ms(STOP_MS), latest = after_ms(LATE_STOP_MS);
     for (struct client *client = control->clients; client; client = client->next) {
         atomic_store_explicit(&client->session.node_ends, true, memory_order_relaxed);
         close_client(client, NULL);
@@ -680,7 +694,8 @@ static void end_clients(struct ph_control *control)
     while (control->clients) {
         struct client *client = control->clients;
         control->clients = client->next;
-        if (pthread_timedjoin_np(client->thread, NULL, &deadline) != 0) {
+        if (pthread_timedjoin_np(client->thread, NULL, &soon) != 0 &&
+            !(has_room(client->fd) && pthread_timedjoin_np(client->thread, NULL, &latest) == 0)) {
             shutdown(client->fd, SHUT_RDWR);
             pthread_join(client->thread, NULL);
         }

@@ -31,6 +31,7 @@ struct fixture {
     struct ph_hub *hub;
     struct ph_control *control;
     atomic_int shutdowns;
+    atomic_bool *cut_off; /* the thread of `shutdown` waits for that, for a second */
     char dir[64], path[96], endpoint[112];
 };
 
@@ -66,15 +67,23 @@ static void said_fini(struct said *said)
     ph_text_fini(&said->notes);
 }
 
+static bool is_set(void *flag)
+{
+    return atomic_load((atomic_bool *)flag);
+}
+
 static void told(void *arg)
 {
-    atomic_fetch_add((atomic_int *)arg, 1);
+    struct fixture *fixture = arg;
+    atomic_fetch_add(&fixture->shutdowns, 1);
+    if (fixture->cut_off)
+        (void)eventually(is_set, fixture->cut_off, 1000);
 }
 
 static int open_at(struct fixture *fixture, const char *endpoint, struct ph_control **control,
                    struct ph_error *error)
 {
-    const struct ph_control_owner owner = {.shutdown = told, .arg = &fixture->shutdowns};
+    const struct ph_control_owner owner = {.shutdown = told, .arg = fixture};
     return ph_control_open(fixture->node, endpoint, &own, &owner, control, error);
 }
 
@@ -501,6 +510,25 @@ static void shutdown_is_told_once(void **state)
     client->close(client);
 }
 
+static bool is_told(void *arg)
+{
+    return atomic_load(&((struct fixture *)arg)->shutdowns) > 0;
+}
+
+/* The program ends as soon as it is told, and the session's thread is late with its answer. */
+static void late_answer_of_shutdown_is_not_cut_off(void **state)
+{
+    struct fixture *fixture = *state;
+    struct waiting asker;
+    fixture->cut_off = &asker.done;
+    begin_wait(fixture, &asker, "shutdown");
+    assert_true(eventually(is_told, fixture, SOON_MS));
+    ph_control_stop(fixture->control);
+    fixture->control = NULL;
+    end_wait(&asker);
+    assert_int_equal(atomic_load(&asker.rc), 0);
+}
+
 /* Nobody there: the error says what to do. */
 static void connecting_to_nobody_says_what_to_do(void **state)
 {
@@ -530,6 +558,7 @@ int main(void)
         TEST(wait_ends_when_its_client_is_gone),
         TEST(stop_ends_open_waits),
         TEST(shutdown_is_told_once),
+        TEST(late_answer_of_shutdown_is_not_cut_off),
         cmocka_unit_test(connecting_to_nobody_says_what_to_do),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
