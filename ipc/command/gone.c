@@ -1,5 +1,7 @@
 #include "ipc/command/gone.h"
 
+#include <stdio.h>
+
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
@@ -112,13 +114,37 @@ static int await_end(struct ph_session *session, struct ph_hub *hub, struct ph_o
     return rc;
 }
 
-/* Waits like any request, until the disk and another member have it. A node that still remembers
- * the children would take their lines for applied. */
+/* Any question will do: it follows the intents, so a node that answers has received those, unless
+ * its link is congested. */
+static void await_all_members(struct ph_session *session, const struct ph_hub *hub, const char *id)
+{
+    char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
+    struct ph_inquiry inquiry = {.hub = hub,
+                                 .verb = "ended",
+                                 .ids = &id,
+                                 .count = 1,
+                                 .deadline_ms = ph_now_ms() + session->node->dead_after_ms};
+    struct ph_text rows = PH_TEXT_INIT;
+    size_t count = ph_session_others(session, hub, nodes);
+    for (size_t i = 0; i < count; i++) {
+        inquiry.node = nodes[i];
+        (void)!ph_session_inquire(session, &inquiry, &rows);
+    }
+    ph_text_fini(&rows);
+}
+
+/* A node that still sees or remembers the children would take their lines for applied. The request
+ * itself waits only for the disk and one other member. */
 static int forget(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids)
 {
+    char any[PH_ID_MAX + 1];
+    size_t cursor = 0;
     struct ph_op *op = NULL;
+    snprintf(any, sizeof any, "%s", ids->count ? ph_ids_next(ids, &cursor, NULL) : "");
     int rc = ph_forget(hub, ids, &op) == 0 ? await_end(session, hub, op) : 0;
     ph_op_put(op);
+    if (rc == 0 && *any)
+        await_all_members(session, hub, any);
     return rc;
 }
 

@@ -3,6 +3,7 @@
 # nothing back.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
+LINKS=(--listen 'tcp://127.0.0.1:*' --dead-after 10s) # n1 must not give up on a frozen n3 too soon
 on() { "$PROCHUB" attach --name "$1" -e "$2"; }
 pid_of() { on n1 "pids $1" | cut -f3; }
 settled() { on n1 'assert settled = true'; }
@@ -10,10 +11,10 @@ settled() { on n1 'assert settled = true'; }
 printf 'start web -- sleep 1000\nstart old -- sleep 1001\nstart api -- sleep 1002\n' >"$DIR/conf1"
 cp "$DIR/conf1" "$DIR/conf2"
 cp "$DIR/conf1" "$DIR/conf3"
-node n1 --listen 'tcp://127.0.0.1:*' -c "$DIR/conf1"
+node n1 "${LINKS[@]}" -c "$DIR/conf1"
 seed=$(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n1.log")
-node n2 --listen 'tcp://127.0.0.1:*' --join "$seed" -c "$DIR/conf2"
-node n3 --listen 'tcp://127.0.0.1:*' --join "$seed" -c "$DIR/conf3"
+node n2 "${LINKS[@]}" --join "$seed" -c "$DIR/conf2"
+node n3 "${LINKS[@]}" --join "$seed" -c "$DIR/conf3"
 eventually on n1 'assert nodes = 3'
 eventually settled
 expect 3 on n1 count
@@ -80,7 +81,6 @@ on n1 reload >/dev/null || fail "reload"
 eventually on n1 'assert running = 4'
 write 1 x
 on n1 reload >/dev/null || fail "reload"
-eventually is_silent n2 'children where state = stopped' # n3 may have confirmed it first
 write 2 x z
 on n2 reload >"$DIR/said" || fail "reload"
 has 'new.*z' "$DIR/said"
@@ -105,7 +105,7 @@ eventually on n1 'assert count = 2'
 has 'x is gone from all configurations' "$DIR/n1.log"
 
 # A node that starts with a line less asks the others when it has met them.
-start_n3() { node n3 --listen 'tcp://127.0.0.1:*' --join "$seed" -c "$DIR/conf3" --state "$DIR/state"; }
+start_n3() { node n3 "${LINKS[@]}" --join "$seed" -c "$DIR/conf3" --state "$DIR/state"; }
 start_n3
 reload_with y
 y=$(pid_of y)

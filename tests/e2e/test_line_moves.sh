@@ -18,3 +18,18 @@ cp "$dir/n1.conf" "$dir/n2.conf"
 : >"$dir/n1.conf"
 on n1 reload
 on n2 reload "wait child z state = running timeout=20s"
+
+rule "also to a node that is slower than a third one, and still sees the child run"
+link n1 'delay 0'
+: >"$dir/n2.conf"
+on n2 reload
+echo 'start y on=n1 module=counter' >"$dir/n1.conf"
+start_node n3
+on n1 reload
+settled n1 n2 n3
+link n2 'delay 300'
+cp "$dir/n1.conf" "$dir/n2.conf"
+: >"$dir/n1.conf"
+on n1 reload
+on n2 reload
+on n1 "wait child y state = running timeout=20s"
