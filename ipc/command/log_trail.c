@@ -14,7 +14,7 @@
 enum {
     LOOK_MS = 20,  /* between two looks at a child that is on its way */
     LAG_MS = 1000, /* so long this node may still see it on the one that it has left */
-    ASK_MS = 1000, /* for a node's answer whether the child has ended there */
+    ASK_MS = 5000, /* for a node's answer whether the child has ended there */
     /* A node counts since= from the moment at which it handles the statement, so much later. */
     TRANSIT_MS = 60000,
 };

@@ -247,7 +247,7 @@ echo 'start done module=echo' >"$DIR/queued.conf"
 node queued -c "$DIR/queued.conf"
 queued=$LAST
 printf '%s\n' 'start more module=echo' 'wait count = 99 timeout=1h' >>"$DIR/queued.conf"
-background first "$PROCHUB" attach --name queued -e reload
+background reloader "$PROCHUB" attach --name queued -e reload
 expect_code 0 on queued 'wait count = 2'
 kill -HUP "$queued"
 expect_code 0 on queued shutdown

@@ -3,7 +3,7 @@
 # node that was away.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
-FAST=(--heartbeat 100 --dead-after 2s --lease 1500)
+FAST=(--heartbeat 100 --dead-after 6s --lease 5s)
 node n1 --listen 'tcp://127.0.0.1:*' "${FAST[@]}"
 n1=$LAST
 seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
