@@ -35,11 +35,14 @@ bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
            hub->kind_of(spec)->can_prepare(spec);
 }
 
-/* Has a `restart` begun an instance since the one of that epoch? It leaves the intent as it is. */
-static bool was_restarted_since(const struct ph_entry *entry, uint64_t epoch)
+/* Has a `restart` begun an instance since a state was saved? It leaves the intent as it is. A claim
+ * that only obeys that intent is no sign of one: a second `start` may be younger than the instance.
+ */
+static bool was_restarted_since(const struct ph_entry *entry, uint64_t clock, uint64_t epoch)
 {
+    uint64_t saved = clock > epoch ? clock : epoch;
     const struct ph_placement *at = ph_entry_first_rcu(entry);
-    while (at && ph_placement_claim(at).obeys <= epoch)
+    while (at && ph_placement_claim(at).obeys <= saved)
         at = ph_placement_next_rcu(at);
     return at != NULL;
 }
@@ -48,7 +51,7 @@ bool ph_stream_is_warm(const struct ph_entry *entry)
 {
     const struct ph_stream *stream = ph_entry_rare(entry)->stream;
     return stream && (stream->clock == entry->clock || ph_entry_is_edit_of(entry, stream->clock)) &&
-           !was_restarted_since(entry, stream->epoch);
+           !was_restarted_since(entry, stream->clock, stream->epoch);
 }
 
 /* A replica that went just before this node found itself left out may have been promoted. */
@@ -105,7 +108,7 @@ static bool is_missed(const struct ph_hub *hub, const struct ph_entry *entry,
     if (!dropped.clock || dropped.clock != entry->clock ||
         ph_entry_rare(entry)->anew > dropped.epoch || ph_entry_more(entry)->retained ||
         !ph_stream_applies(hub, entry) || !ph_quorum_is_exclusive(hub) ||
-        was_restarted_since(entry, dropped.epoch))
+        was_restarted_since(entry, dropped.clock, dropped.epoch))
         return false;
     for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
          at = ph_placement_next_rcu(at))
@@ -360,8 +363,8 @@ static void drop(struct ph_hub *hub, struct ph_stream *stream)
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    if (stream && was_restarted_since(entry, stream->epoch)) { /* the placement may not last */
-        ph_text_fini(&stream->state);
+    if (stream && was_restarted_since(entry, stream->clock, stream->epoch)) {
+        ph_text_fini(&stream->state); /* for good: that placement may not last */
         stream->clock = 0;
     }
     if (!has_use_here(hub, entry)) {

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/replicas.h"
+
 #define WARM "redundancy=replica replica.model=active_passive replica.stream=1s "
 #define MAJORITY WARM "partition=majority"
 
@@ -224,21 +226,67 @@ static void first_start_of_the_next_child_is_no_loss(void **state)
     finish(s, "born", 0);
 }
 
-/* The new instance, or its node, is lost before its first save has succeeded. */
+/* The new instance, or its node, is lost before it has saved. */
 static void state_from_before_a_restart_does_not_return(void **state)
 {
     (void)state;
     for (unsigned loses_node = 0; loses_node < 2; loses_node++) {
         struct scene s = create(MAJORITY, "", "old");
-        s.c->nodes[s.primary]->save_fails = "it is too early";
+        s.c->nodes[s.primary]->busy = true;
         assert_int_equal(fc_wait(s.c, fake_restart(fc_hub(s.c, s.spare), "c-1"), 1000), 0);
         fc_run(s.c, 5);
-        if (loses_node)
+        if (loses_node) {
             fc_kill(s.c, s.primary, false);
-        else
+            bring_back(s); /* without the placement that told of the restart */
+        } else {
             fc_crash(s.c, s.primary, "c-1");
+        }
+        s.c->nodes[s.primary]->busy = false;
         finish(s, "born", 0);
     }
+}
+
+/* The replica is slow to end, and outlasts the placement that told of the restart. */
+static void old_replica_does_not_get_warm_again(void **state)
+{
+    (void)state;
+    struct scene s = create(MAJORITY, "", "old");
+    const struct ph_entry *entry =
+        ph_directory_find_rcu(s.c->nodes[s.replica]->directory, "c-1", 3);
+    assert_true(ph_stream_is_warm(entry));
+    s.c->nodes[s.primary]->busy = s.c->nodes[s.replica]->lingers = true;
+    assert_int_equal(fc_wait(s.c, fake_restart(fc_hub(s.c, s.spare), "c-1"), 1000), 0);
+    fc_run(s.c, 5);
+    fc_kill(s.c, s.primary, false);
+    fc_begin(s.c, s.primary, s.c->options);
+    s.c->nodes[s.primary]->slow = true;
+    fc_link_all(s.c);
+    fc_run(s.c, 100);
+    assert_false(ph_stream_is_warm(entry));
+    fc_destroy(s.c);
+}
+
+/* A start of a known id counts as a restart. The later of two may follow the instance's birth. */
+static void state_outlives_a_second_start(void **state)
+{
+    (void)state;
+    struct scene s = create(WARM, "", "old");
+    assert_int_equal(fc_wait(s.c, fake_stop(fc_hub(s.c, 0), "c-1"), 1000), 0);
+    fc_settle(s.c);
+    s.c->pipes[s.primary][s.replica].late_ms = 200;
+    (void)fake_start(fc_hub(s.c, s.primary), "c-1", "");
+    fc_run(s.c, 50);
+    (void)fake_start(fc_hub(s.c, s.replica), "c-1", "");
+    s.c->pipes[s.primary][s.replica].late_ms = 0;
+    fc_settle(s.c);
+    snprintf(kid_of(s)->state, sizeof kid_of(s)->state, "new");
+    fc_run(s.c, 3000);
+    s.c->nodes[s.replica]->busy = true;
+    fc_kill(s.c, s.primary, false);
+    fc_run(s.c, FENCED_MS);
+    fc_crash(s.c, s.replica, "c-1");
+    s.c->nodes[s.replica]->busy = false;
+    finish(s, "new", 0);
 }
 
 /* States do not outlive all nodes, so their children start anew without a report. */
@@ -265,6 +313,8 @@ int main(void)
         cmocka_unit_test(request_that_drops_the_state_is_no_loss),
         cmocka_unit_test(first_start_of_the_next_child_is_no_loss),
         cmocka_unit_test(state_from_before_a_restart_does_not_return),
+        cmocka_unit_test(old_replica_does_not_get_warm_again),
+        cmocka_unit_test(state_outlives_a_second_start),
         cmocka_unit_test(restart_of_all_nodes_is_no_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -206,7 +206,7 @@ static void snapshot(struct fc_node *node, struct ph_child *child)
 {
     const struct fc_kid *kid = ph_child_tail(child);
     node->snapshots++;
-    if (!kid->runs)
+    if (!kid->runs || node->busy)
         return;
     struct ph_event *event = report(child, PH_EVENT_CHILD_SNAPSHOT);
     if (node->save_fails) {
