@@ -280,6 +280,24 @@ static void end_job(struct ph_hub *hub, struct ph_child *child, struct ph_exit *
     ph_super_retire_as(hub, child, PH_CHILD_DONE);
 }
 
+bool ph_restart_end_last_run(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    struct ph_exit *exit = call->exit;
+    if (!exit || !exit->unasked || exit->how == PH_EXIT_EXEC || exit->lease_over || hub->fenced ||
+        ph_child_is_replica(child) || child->supervision->standby || child->supervision->again ||
+        ph_restart_is_wanted(spec, exit))
+        return false;
+    if (spec->every) {
+        ph_repeat_ends(hub, child, exit);
+        return false;
+    }
+    call->exit = NULL;
+    ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
+    ph_restart_recover(hub, child, exit, 0);
+    return true;
+}
+
 /* Is it a job that was taken over, and cannot be executed here? It has not ended by that: beyond a
  * partition it may still run, and its tombstone would stop it there. */
 static bool is_stranded(struct ph_hub *hub, const struct ph_child *child,

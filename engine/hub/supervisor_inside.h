@@ -134,6 +134,9 @@ void ph_restart_stay_failed(struct ph_hub *, struct ph_child *);
 /* An instance has ended by itself after that time: restarts the child, gives it up, removes it or
  * leaves it to another node. `exit` is moved. */
 void ph_restart_recover(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);
+/* The hub ends, and has stopped a child. If that is a job that had just ended by itself, its run
+ * counts, or it would be repeated after a restart of the node. True: the child is removed. */
+bool ph_restart_end_last_run(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 /* Leaves the child to another node, if this one cannot run it and another one may. Then `exit` is
  * moved, and the child waits here until it has been moved. One that was given up and only tried
  * again is moved as it is, `failed`, so for that the result is false. */

@@ -229,6 +229,33 @@ static void run_that_ends_as_its_move_begins_counts(void **state)
     assert_int_equal(fc_starts(c), 1);
 }
 
+/* The same when the order to stop arrives, because the node ends; also for a job that runs once. */
+static void run_that_ends_as_its_node_does_counts(void **state)
+{
+    static const char *const specs[] = {"every=1h", "restart=temporary"};
+    (void)state;
+    for (size_t i = 0; i < 2 * PH_COUNT_OF(specs); i++) {
+        bool unasked = i % 2;
+        struct fake_cluster *c = fc_create(0, "");
+        c->keeps = true;
+        fc_begin(c, 0, "");
+        fc_settle(c);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", specs[i / 2]), 1000), 0);
+        c->nodes[0]->lingers = true;
+        struct ph_op *end = fake_shutdown(fc_hub(c, 0));
+        fc_run(c, 100);
+        fc_exit(c, 0, "job", 0);
+        ph_container_of(c->nodes[0]->posts_last, struct fc_post, next)->event->child.exit->unasked =
+            unasked;
+        assert_int_equal(fc_wait(c, end, 1000), 0);
+        fc_kill(c, 0, true);
+        fc_begin(c, 0, "");
+        fc_run(c, MINUTE);
+        assert_int_equal(c->nodes[0]->starts, !unasked);
+        fc_destroy(c);
+    }
+}
+
 /* The target refuses it, since it is drained at that moment. */
 static void waiting_job_keeps_its_time_after_a_failed_move(void **state)
 {
@@ -410,6 +437,7 @@ int main(void)
         REPEATS_TEST(waiting_job_can_be_moved),
         REPEATS_TEST(waiting_job_can_be_replaced),
         REPEATS_TEST(run_that_ends_as_its_move_begins_counts),
+        cmocka_unit_test(run_that_ends_as_its_node_does_counts),
         REPEATS_TEST(waiting_job_keeps_its_time_after_a_failed_move),
         cmocka_unit_test_setup_teardown(job_keeps_its_time_when_its_program_is_back, set_up_disk,
                                         tear_down),

@@ -432,14 +432,19 @@ static void kill_behind_stopped_keeper(struct place *place)
     assert_true(eventually(pid_is_gone, &pid, SOON_MS));
 }
 
-static void let_alive_pass(struct place *place)
+static void set_alive(struct place *place, const char *time)
 {
     struct ph_error error;
     struct ph_spec *spec = ph_spec_create();
-    assert_int_equal(ph_spec_set(spec, "alive", "1ms", &error), 0);
+    assert_int_equal(ph_spec_set(spec, "alive", time, &error), 0);
     atomic_store(&place->child.spec, spec);
     place_order(place, PH_ORDER_UPDATE);
     ph_spec_put(spec);
+}
+
+static void let_alive_pass(struct place *place)
+{
+    set_alive(place, "1ms");
 }
 
 /* A program that is dead when alive=D has passed was not up, however late the keeper says so. */
@@ -458,19 +463,46 @@ static void a_late_keeper_is_no_sign_of_life(void **state)
     place_end(&living);
 }
 
-/* A move would begin it again on its target. */
-static void job_that_has_ended_is_not_taken_for_saved(void **state)
+/* A move or the next start of the node would run it again. The keeper reads the order either after
+ * the program's end, or before. */
+static void job_that_has_ended_is_not_taken_for_stopped(void **state)
 {
-    struct place job, living;
-    launch_starting(&job, *state, "restart=temporary");
-    launch_starting(&living, *state, "restart=permanent");
-    kill_behind_stopped_keeper(&job);
-    place_order(&job, PH_ORDER_SAVE);
-    let_alive_pass(&living);
-    place_await_up(&living); /* so the monitor has read the order */
+    static const enum ph_order_type orders[] = {PH_ORDER_SAVE, PH_ORDER_STOP};
+    for (size_t i = 0; i < 2 * PH_COUNT_OF(orders); i++) {
+        struct place job, living;
+        bool has_ended = i % 2;
+        launch_starting(&job, *state, "restart=temporary");
+        launch_starting(&living, *state, "restart=permanent");
+        if (has_ended)
+            kill_behind_stopped_keeper(&job);
+        place_order(&job, orders[i / 2]);
+        let_alive_pass(&living);
+        place_await_up(&living); /* so the monitor has read the order */
+        kill(keeper_pid(), SIGCONT);
+        assert_int_equal(place_await_down(&job).exit.unasked, has_ended);
+        place_destroy(&job);
+        place_end(&living);
+    }
+}
+
+/* Its own end would be lost, and a job that has succeeded would run again. */
+static void dead_program_misses_no_watchdog(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place dead, living;
+    char later[32];
+    launch_starting(&living, fixture, "restart=permanent");
+    uint64_t begun_ms = ph_now_ms();
+    place_init(&dead, fixture);
+    LAUNCH(&dead, "watchdog=3s", "ready=notify", "--", fixture->self, "healthy");
+    place_await_up(&dead);
+    kill_behind_stopped_keeper(&dead);
+    snprintf(later, sizeof later, "%ums", (unsigned)(ph_now_ms() - begun_ms) + 3500);
+    set_alive(&living, later);
+    place_await_up(&living); /* so the watchdog has rung */
     kill(keeper_pid(), SIGCONT);
-    assert_true(place_await_down(&job).exit.unasked);
-    place_destroy(&job);
+    assert_int_equal(place_await_down(&dead).exit.how, PH_EXIT_SIGNAL);
+    place_destroy(&dead);
     place_end(&living);
 }
 
@@ -624,7 +656,8 @@ int main(int argc, char **argv)
         TEST(a_program_has_to_live_for_a_while),
         TEST(a_job_may_end_well_at_once),
         TEST(a_late_keeper_is_no_sign_of_life),
-        TEST(job_that_has_ended_is_not_taken_for_saved),
+        TEST(dead_program_misses_no_watchdog),
+        TEST(job_that_has_ended_is_not_taken_for_stopped),
         TEST(a_silent_keeper_holds_no_start_for_ever),
         TEST(invalid_datagrams_are_counted),
         TEST(a_missed_watchdog_kills),

@@ -80,6 +80,7 @@ struct ph_tree {
     uint32_t lease;
     pid_t pid; /* pid of the main process, and of its session, which may exist longer */
     bool ending;
+    bool asked;  /* its main process was alive at a stop or kill */
     bool spared; /* its group got the stop signal, and it is not to be killed yet */
     int stop_signal;
     uint64_t stopped_ms;       /* after the boot */

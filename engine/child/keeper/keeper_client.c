@@ -447,6 +447,7 @@ static void translate_end(const struct ph_keeper_report *report, struct ph_exit 
         .how = report->how == PH_ENDED_CODE ? PH_EXIT_CODE : PH_EXIT_SIGNAL,
         .value = report->value,
         .core = report->how == PH_ENDED_CORE,
+        .unasked = report->unasked,
         .lease_over = report->lease_over && report->how != PH_ENDED_CODE,
     };
     if (report->survivors)

@@ -133,6 +133,7 @@ static void begin_end(struct ph_keeper *keeper, struct ph_tree *tree, const sigi
                                              : PH_ENDED_SIGNAL,
         .value = info->si_status,
         .lease_over = tree->lease_over,
+        .unasked = !tree->asked,
     };
     tree->next = keeper->ending;
     tree->link = &keeper->ending;
@@ -391,8 +392,18 @@ static bool tell_to_end(pid_t whom, int signal_number)
     return told;
 }
 
+/* The main process may have ended already, and only wait to be reaped. */
+static void note_order(struct ph_tree *tree)
+{
+    siginfo_t info = {0};
+    if (!tree->asked)
+        tree->asked =
+            waitid(P_PID, (id_t)tree->pid, &info, WEXITED | WNOHANG | WNOWAIT) < 0 || !info.si_pid;
+}
+
 void ph_tree_stop(struct ph_keeper *keeper, struct ph_tree *tree, bool main, int signal_number)
 {
+    note_order(tree);
     tree->spared = !main && !tree->lease_over && signal_number != SIGKILL;
     tree->stop_signal = signal_number;
     tree->stopped_ms = ph_proctree_now_ms();
@@ -517,6 +528,7 @@ void ph_tree_kill(struct ph_keeper *keeper, struct ph_tree *tree)
     spare_no_more(tree);
     if (tree->ending)
         return;
+    note_order(tree);
     kill_unmarked(keeper, tree->pid);
     kill(-tree->pid, SIGKILL);
     kill(tree->pid, SIGKILL);

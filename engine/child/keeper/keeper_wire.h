@@ -163,7 +163,10 @@ struct ph_keeper_report {
     uint32_t type;
     int32_t pid;
     uint64_t mark;
-    uint32_t stage;
+    union {
+        uint32_t stage;
+        uint32_t unasked; /* of an end; 1: the main process has ended before any stop or kill */
+    };
     uint32_t how;
     int32_t value;
     uint32_t leftovers;  /* processes that outlived the main one and were killed */

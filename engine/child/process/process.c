@@ -13,7 +13,6 @@
 #include "engine/base/base.h"
 #include "engine/base/wheel.h"
 #include "engine/child/keeper/bounds.h"
-#include "engine/child/keeper/proctree.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process_output.h"
 #include "engine/child/saved_state.h"
@@ -310,6 +309,9 @@ static bool fails_to_load(const struct ph_process *process)
 static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
 {
     struct ph_process *process = of_spawn(spawn);
+    /* A job that the order came too late for must not run again. A socket may have told it. */
+    if (exit->unasked && ph_spec_is_job(process->spec) && !process->speaks)
+        process->dismissed = process->saving = false;
     /* A state that the program has given in full stays good, however it ends after that. */
     bool whole = !*process->failed || process->protocol.state == PH_CHILD_PROTOCOL_SAVED;
     process->saves = process->saving && whole && !process->monitor->keeper.closed;
@@ -492,8 +494,6 @@ static void save(struct ph_process *process, bool forced)
         ph_check_spare(&process->check, ph_deadline(ph_now_ms(), process->spec->shutdown_ms));
         return;
     }
-    if (runs && ph_spec_is_job(process->spec) && ph_proctree_has_died(process->spawn.pid))
-        return; /* its end is yet to be reported, and is its own: it must not run again */
     if (runs && !ph_process_state_can_save(process, why, sizeof why)) {
         ph_kind_not_saved(process->child, process->instance, why);
         return;

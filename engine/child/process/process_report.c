@@ -72,8 +72,9 @@ void ph_process_watchdog_ring(struct ph_alarm *alarm)
                      ph_deadline(ph_now_ms(), shutdown_ms - silent_ms));
         return;
     }
-    ph_process_fail(process, PH_EXIT_FAILED, "watchdog: no WATCHDOG=1 for %llu ms",
-                    (unsigned long long)patience_ms(process));
+    if (!ph_proctree_has_died(process->spawn.pid)) /* else the keeper tells how */
+        ph_process_fail(process, PH_EXIT_FAILED, "watchdog: no WATCHDOG=1 for %llu ms",
+                        (unsigned long long)patience_ms(process));
 }
 
 void ph_process_watchdog_arm(struct ph_process *process)
@@ -190,7 +191,7 @@ static void is_well(struct ph_check *check)
 static void is_unwell(struct ph_check *check, const char *why)
 {
     struct ph_process *process = ph_container_of(check, struct ph_process, check);
-    if (*process->failed)
+    if (*process->failed || ph_proctree_has_died(process->spawn.pid))
         return;
     snprintf(process->failed, sizeof process->failed, "%s", why);
     process->failed_how = PH_EXIT_FAILED;
