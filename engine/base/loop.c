@@ -126,24 +126,28 @@ static void allow_for_stall(struct ph_loop *loop, uint64_t now_ms)
 }
 
 /* The thread blocks signals, so only a stop of the process interrupts its wait. Other stalls show
- * by an alarm that is late. */
-static void ring_alarms(struct ph_loop *loop, bool interrupted)
+ * by an alarm that is late, or by handlers that took long. */
+static void look_for_stall(struct ph_loop *loop, uint64_t woke_ms, bool interrupted)
 {
     uint64_t now_ms = ph_now_ms();
-    if (interrupted || now_ms >= ph_deadline(loop->next_ms, PH_STALL_MS))
+    uint64_t since_ms = woke_ms < loop->next_ms ? woke_ms : loop->next_ms;
+    if (interrupted || now_ms >= ph_deadline(since_ms, PH_STALL_MS))
         allow_for_stall(loop, now_ms);
-    if (now_ms < loop->next_ms)
+}
+
+static void ring_alarms(struct ph_loop *loop, uint64_t until_ms)
+{
+    if (until_ms < loop->next_ms)
         return;
     struct ph_alarm *alarm;
-    while ((alarm = take_due(loop, now_ms)))
+    while ((alarm = take_due(loop, until_ms)))
         alarm->ring(alarm);
 }
 
-static int wait_time(const struct ph_loop *loop, int timeout_ms)
+static int wait_time(const struct ph_loop *loop, uint64_t now_ms, int timeout_ms)
 {
     if (loop->next_ms == UINT64_MAX)
         return timeout_ms;
-    uint64_t now_ms = ph_now_ms();
     uint64_t left_ms = loop->next_ms > now_ms ? loop->next_ms - now_ms : 0;
     if (timeout_ms >= 0 && left_ms > (uint64_t)timeout_ms)
         return timeout_ms;
@@ -154,12 +158,17 @@ static int wait_time(const struct ph_loop *loop, int timeout_ms)
 void ph_loop_turn(struct ph_loop *loop, int timeout_ms)
 {
     struct epoll_event events[PH_LOOP_BATCH];
-    int count = epoll_wait(loop->epoll, events, PH_LOOP_BATCH, wait_time(loop, timeout_ms));
+    uint64_t began_ms = ph_now_ms();
+    int count =
+        epoll_wait(loop->epoll, events, PH_LOOP_BATCH, wait_time(loop, began_ms, timeout_ms));
     bool interrupted = count < 0 && errno == EINTR;
+    uint64_t woke_ms = ph_now_ms();
     for (int i = 0; i < count; i++) {
         struct ph_source *source = events[i].data.ptr;
         if (source->fd >= 0)
             source->ready(source, events[i].events);
     }
-    ring_alarms(loop, interrupted);
+    look_for_stall(loop, woke_ms, interrupted);
+    /* An alarm that became due later rings in the next turn, when what came meanwhile is read. */
+    ring_alarms(loop, count > 0 ? began_ms : woke_ms);
 }

@@ -4,10 +4,13 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/time.h>
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/waiter.h"
 
@@ -63,11 +66,52 @@ static void interrupted_wait_is_a_stall(void **state)
     ph_loop_fini(&loop);
 }
 
+/* A source that is always ready. Its first call sets the alarm, and stalls until that is due. */
+struct staller {
+    struct ph_source source;
+    struct ph_loop loop;
+    struct ph_alarm alarm;
+    uint64_t stall_ms;
+};
+
+static void stall(struct ph_source *source, uint32_t events)
+{
+    struct staller *staller = ph_container_of(source, struct staller, source);
+    (void)events;
+    if (staller->alarm.link)
+        return;
+    ph_alarm_limit(&staller->loop, &staller->alarm, staller->stall_ms, MINUTE_MS);
+    if (staller->stall_ms < PH_STALL_MS)
+        staller->alarm.stalls = 0; /* whatever else the machine does to this test */
+    while (ph_now_ms() < staller->alarm.deadline_ms)
+        continue;
+}
+
+/* The node is stopped while it is busy, so that no wait is interrupted and no alarm is late. After
+ * a short stall the sources are read once more before the alarm rings. */
+static void stall_in_a_handler_blames_nobody(void **state)
+{
+    (void)state;
+    for (unsigned is_long = 0; is_long < 2; is_long++) {
+        struct staller staller = {
+            .source.ready = stall, .alarm.ring = ring, .stall_ms = is_long ? PH_STALL_MS : 2};
+        assert_int_equal(ph_loop_init(&staller.loop), 0);
+        assert_int_equal(ph_loop_add(&staller.loop, &staller.source, eventfd(1, 0), EPOLLIN), 0);
+        ph_loop_turn(&staller.loop, 0);
+        assert_non_null(staller.alarm.link);
+        ph_loop_turn(&staller.loop, 0);
+        assert_int_equal(staller.alarm.link != NULL, is_long);
+        ph_loop_remove(&staller.loop, &staller.source);
+        ph_loop_fini(&staller.loop);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(limit_begins_again_after_some_stalls),
         cmocka_unit_test(interrupted_wait_is_a_stall),
+        cmocka_unit_test(stall_in_a_handler_blames_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
