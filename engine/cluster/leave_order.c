@@ -2,11 +2,12 @@
 
 #include <stdlib.h>
 
+#include "engine/base/base.h"
 #include "engine/cluster/inside.h"
 #include "engine/hub/after.h"
 #include "engine/spec/spec.h"
 
-enum { LOOK_MS = 20, CHILDREN_PER_MS = 500 };
+enum { LOOK_MS = 5, CHILDREN_PER_MS = 500 };
 
 static bool has_instance(const struct ph_child *child)
 {
@@ -30,22 +31,41 @@ static int compare(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
+void ph_leave_order_fini(struct ph_leave_order *order)
+{
+    ph_text_fini(&order->needed);
+    ph_ids_fini(&order->waiting);
+}
+
+/* Not by a scan, which would call the hooks of a redistribution each time. */
+static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    struct ph_leave_order *order = ph_container_of(timer, struct ph_leave_order, timer);
+    size_t cursor = 0, length;
+    for (const char *id; (id = ph_ids_next(&order->waiting, &cursor, &length));) {
+        struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+        if (entry)
+            ph_cluster_touch(hub, entry);
+    }
+    ph_leave_order_fini(order);
+}
+
 static void collect(struct ph_hub *hub, struct ph_leave_order *order)
 {
-    ph_text_fini(&order->hashes);
-    ph_registry_each_rcu(hub->registry, note_needs, &order->hashes);
-    if (order->hashes.length)
-        qsort(order->hashes.data, order->hashes.length / sizeof(uint64_t), sizeof(uint64_t),
+    ph_registry_each_rcu(hub->registry, note_needs, &order->needed);
+    if (order->needed.length)
+        qsort(order->needed.data, order->needed.length / sizeof(uint64_t), sizeof(uint64_t),
               compare);
-    order->until_ms =
-        hub->now_ms + LOOK_MS + ph_directory_wanted_count(hub->directory) / CHILDREN_PER_MS;
+    order->timer.fire = look_again;
+    ph_wheel_add(&hub->wheel, &order->timer.timer,
+                 hub->now_ms + LOOK_MS + hub->snapshot.children / CHILDREN_PER_MS);
 }
 
 static bool is_needed(const struct ph_leave_order *order, const struct ph_entry *entry)
 {
     uint64_t hash = ph_name_hash(entry->id, entry->id_length);
-    return order->hashes.length &&
-           bsearch(&hash, order->hashes.data, order->hashes.length / sizeof hash, sizeof hash,
+    return order->needed.length &&
+           bsearch(&hash, order->needed.data, order->needed.length / sizeof hash, sizeof hash,
                    compare);
 }
 
@@ -56,11 +76,7 @@ bool ph_leave_order_holds(struct ph_hub *hub, const struct ph_entry *entry)
     if (!cluster->leaving || hub->now_ms >= cluster->moves.hurry_ms ||
         !ph_directory_has_order(hub->directory) || !has_instance(ph_entry_child(entry)))
         return false;
-    if (hub->now_ms >= order->until_ms)
+    if (!ph_wheel_is_armed(&order->timer.timer))
         collect(hub, order);
-    if (!is_needed(order, entry))
-        return false;
-    ph_due_scan_at(cluster, order->until_ms < cluster->moves.hurry_ms ? order->until_ms
-                                                                      : cluster->moves.hurry_ms);
-    return true;
+    return is_needed(order, entry) && ph_ids_add(&order->waiting, entry->id, entry->id_length) == 0;
 }

@@ -443,7 +443,7 @@ void ph_moves_fini(struct ph_hub *hub)
     ph_move_batches_fini(cluster);
     ph_retention_fini(&cluster->moves.retention);
     ph_arrivals_fini(&cluster->moves.arrivals);
-    ph_text_fini(&cluster->moves.leave_order.hashes);
+    ph_leave_order_fini(&cluster->moves.leave_order);
     while (cluster->moves.first) {
         struct ph_transfer *move = cluster->moves.first;
         cluster->moves.first = move->next;

@@ -460,7 +460,10 @@ static void tied_children_end_in_order_when_their_node_goes(void **state)
     for (unsigned ends = 0; ends < 2; ends++) {
         struct fake_cluster *c = with_tied_pair();
         struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : fc_leave(c, 0);
-        fc_run(c, 1000);
+        fc_run(c, 100);
+        size_t scans = fake_count_records(fc_hub(c, 0), "reconciled"); /* each calls hooks */
+        fc_run(c, 900);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "reconciled"), scans);
         assert_int_equal(fake_state(fc_hub(c, 0), "app"), PH_STATE_MOVING);
         assert_int_equal(fake_state(fc_hub(c, 0), "db"), PH_STATE_RUNNING);
         fake_down(fc_hub(c, 0), "app", PH_EXIT_SIGNAL, 15);
