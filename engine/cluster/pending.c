@@ -541,12 +541,10 @@ static bool goes_on_elsewhere(struct ph_pending *pending, enum ph_outcome outcom
                                           : pending->verb == PH_EVENT_START && code == PH_ESTOPPING;
 }
 
-/* A restart or a signal has come to the node that the child has just left. */
+/* A request to a single node has come to the one that the child has just left. */
 static bool has_missed(const struct ph_pending *pending, int code)
 {
-    enum ph_event_type verb = pending->verb;
-    return code == PH_EGONE && ph_entry_spec_rcu(pending->entry) && verb == pending->job->verb &&
-           (verb == PH_EVENT_RESTART || verb == PH_EVENT_SIGNAL);
+    return code == PH_EGONE && pending->token & PH_TO_ONE_NODE && ph_entry_spec_rcu(pending->entry);
 }
 
 /* Asks its next node, or refuses as its former one did during the move. */
@@ -561,7 +559,7 @@ static void follow(struct ph_hub *hub, struct ph_pending *pending)
         return;
     }
     pending->member = at->member;
-    ph_cluster_ask(cluster->members[at->member], pending->verb, pending->job->signal,
+    ph_cluster_ask(cluster->members[at->member], pending->job->verb, pending->job->signal,
                    pending->entry, pending->token);
 }
 
