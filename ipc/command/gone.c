@@ -128,7 +128,9 @@ static void await_all_members(struct ph_session *session, const struct ph_hub *h
     size_t count = ph_session_others(session, hub, nodes);
     for (size_t i = 0; i < count; i++) {
         inquiry.node = nodes[i];
-        (void)!ph_session_inquire(session, &inquiry, &rows);
+        int rc = ph_session_inquire(session, &inquiry, &rows);
+        if (rc == PH_ETIMEOUT || rc == PH_ECONNECTION)
+            ph_session_note(session, "node %s has not confirmed that the lines are gone", nodes[i]);
     }
     ph_text_fini(&rows);
 }

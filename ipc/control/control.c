@@ -39,7 +39,7 @@ enum {
     EVENTS = 64,
     PAUSE_MS = 1000,     /* pause in accepting if there is no descriptor left */
     STOP_MS = 500,       /* time for statements to end when the node stops */
-    LATE_STOP_MS = 5000, /* the same if their client reads */
+    LATE_STOP_MS = 5000, /* the same if their socket has room */
     LOOK_MS = 5000,      /* how often the file of the socket is checked */
 };
 
@@ -682,8 +682,9 @@ static bool has_room(int fd)
     return poll(&polled, 1, 0) == 1;
 }
 
-/* Cancels all statements and waits for their threads. A client that does not read is cut off after
- * STOP_MS. With any other one the thread is only late, perhaps with the answer to `shutdown`. */
+/* Cancels all statements and waits for their threads. A client whose socket is full is cut off
+ * after STOP_MS. With any other one the thread is only late, perhaps with the answer to `shutdown`.
+ */
 static void end_clients(struct ph_control *control)
 {
     const struct timespec soon = after_ms(STOP_MS), latest = after_ms(LATE_STOP_MS);
