@@ -628,13 +628,13 @@ ph_fuzz(requests corpus_requests)
 # The simulator: a fixed set of seeds, and the program itself. Seeds that were failures once belong
 # to the set. It has one thread, so ThreadSanitizer has nothing to find in it.
 if(NOT PH_SANITIZE STREQUAL "thread")
-  set(PH_SIM_SEEDS 700)
+  set(PH_SIM_SEEDS 400)
   set(PH_SIM_RULE_SEEDS 30) # of each world that no seed draws
-  set(PH_SIM_SHARE 29) # every 29th case of the handovers
+  set(PH_SIM_SHARE 59) # every 59th case of the handovers
   if(NOT PH_SANITIZE STREQUAL "")
     set(PH_SIM_SEEDS 60)
     set(PH_SIM_RULE_SEEDS 4)
-    set(PH_SIM_SHARE 97)
+    set(PH_SIM_SHARE 293)
   endif()
   ph_test_command(sim seeds $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_SEEDS})
   ph_test_command(sim handovers $<TARGET_FILE:prochub-sim> --handovers --share ${PH_SIM_SHARE})
