@@ -57,6 +57,23 @@ ledgers_are()
     done
 }
 
+# under_traffic FUNCTION: calls it while traffic runs, and counts that in `rounds`. Traffic that was
+# over before the first call begins again.
+under_traffic()
+{
+    rounds=0
+    for _ in 1 2 3 4 5; do
+        begin_traffic n1 n2 n3
+        while traffic_runs; do
+            "$1"
+            rounds=$((rounds + 1))
+        done
+        end_traffic
+        [ $rounds = 0 ] || return 0
+    done
+    fail "nothing has moved under traffic"
+}
+
 rule "three nodes, ledgers that move hot"
 start_nodes n1 n2 n3 -- --modules "$PH_BUILD_DIR/tests/modules" --hub default:migration=hot
 settled n1 n2 n3
@@ -64,52 +81,43 @@ on n1 "start l-[1..$children] module=ledger"
 settled n1 n2 n3
 
 rule "under traffic from three nodes they move back and forth: every message once and in order"
-begin_traffic n1 n2 n3
-moves=0
-while traffic_runs; do
-    on n$((moves % 3 + 1)) "migrate all to n$((moves % 3 + 2 > 3 ? 1 : moves % 3 + 2)) timeout=60s"
-    moves=$((moves + 1))
-done
-end_traffic
-report "$moves times all of $children moved under $((3 * children * per_child)) messages"
-[ $moves -ge 1 ] || fail "too little moved: $moves"
+move_on()
+{
+    on n$((rounds % 3 + 1)) "migrate all to n$((rounds % 3 + 2 > 3 ? 1 : rounds % 3 + 2)) timeout=60s"
+}
+under_traffic move_on
+report "$rounds times all of $children moved under $((3 * children * per_child)) messages"
 ledgers_are n2 $((3 * sent))
 
 rule "the same while a fourth node joins, is drained, takes its share again, and leaves"
-begin_traffic n1 n2 n3
-rounds=0
-while traffic_runs; do
+come_and_go()
+{
     start_node n4 --modules "$PH_BUILD_DIR/tests/modules" --hub default:migration=hot
     at n4 -e "wait nodes = 4 timeout=${patience}s" -e "wait migrating = 0 timeout=${patience}s" >/dev/null
     on n1 "unpin all" "drain n4 deadline=60s" "undrain n4"
     at n4 -e "wait migrating = 0 timeout=${patience}s" >/dev/null
     on n4 'hook add coordinator_shutdown exec=/bin/true' # which keeps nothing from being handed over
     node_leave n4
-    rounds=$((rounds + 1))
-done
-end_traffic
+}
+under_traffic come_and_go
 report "$rounds times a node came and went under $((3 * children * per_child)) messages"
-[ $rounds -ge 1 ] || fail "too little moved: $rounds"
 settled n1 n2 n3
 ledgers_are n2 $((3 * sent))
 
 rule "the same through a link that is cut and comes back before its node is given up"
 start_behind n5 --modules "$PH_BUILD_DIR/tests/modules" --hub default:migration=hot
 settled n1 n2 n3 n5
-begin_traffic n1 n2 n3
-moves=0
-while traffic_runs; do
+move_through_cuts()
+{
     on n1 "migrate all to n5 timeout=60s wait=no"
     link n5 cut
     link n5 heal
     on n1 "wait migrating = 0 timeout=60s"
-    on n2 "migrate all to n$((moves % 3 + 1)) timeout=60s wait=no"
+    on n2 "migrate all to n$((rounds % 3 + 1)) timeout=60s wait=no"
     link n5 cut
     link n5 heal
     on n1 "wait migrating = 0 timeout=60s"
-    moves=$((moves + 1))
-done
-end_traffic
-report "$moves times all moved there and back, each time cut twice, under $((3 * children * per_child)) messages"
-[ $moves -ge 1 ] || fail "too little moved: $moves"
+}
+under_traffic move_through_cuts
+report "$rounds times all moved there and back, each time cut twice, under $((3 * children * per_child)) messages"
 ledgers_are n2 $((3 * sent))

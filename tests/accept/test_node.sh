@@ -97,7 +97,7 @@ for i in $(seq 20); do
 done
 waiting()
 {
-    [ "$(threads)" -ge $((base + $1)) ]
+    [ "$(grep -lsx ph-client "/proc/${node_pid[n1]}"/task/*/comm | wc -l)" -ge "$1" ]
 }
 as_before()
 {

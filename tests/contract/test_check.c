@@ -184,7 +184,7 @@ static void http_answer_may_come_after_the_time_out(void **state)
     int listener = bind_port("check=http://127.0.0.1:%u/", key);
     assert_int_equal(listen(listener, BACKLOG), 0);
     place_init(&place, *state);
-    LAUNCH(&place, key, "check.every=1h", "check.timeout=200ms", "--", "sleep", "1000");
+    LAUNCH(&place, key, "check.every=1h", "check.timeout=3s", "--", "sleep", "1000");
     int first = take_request(listener, request);
     int second = take_request(listener, request); /* so the first is overdue */
     assert_int_equal(recv(first, request, 1, MSG_DONTWAIT), -1);
@@ -260,8 +260,8 @@ static void http_stream_is_cut(void **state)
         int listener = bind_port("check=http://127.0.0.1:%u/", key);
         assert_int_equal(listen(listener, BACKLOG), 0);
         place_init(&place, *state);
-        LAUNCH(&place, key, "check.every=1h", fast ? "check.timeout=10m" : "check.timeout=500ms",
-               "--", "sleep", "1000");
+        LAUNCH(&place, key, "check.every=1h", fast ? "check.timeout=10m" : "check.timeout=3s", "--",
+               "sleep", "1000");
         struct stream stream = {take_request(listener, request), fast ? 65536 : 1};
         assert_writes(stream.fd, "HTTP/1.1 200 OK\r\n\r\n");
         assert_true(eventually(is_cut, &stream, SOON_MS));

@@ -238,14 +238,22 @@ static void in_hub(struct ph_hub *hub, ph_inspect_fn fn)
     assert_int_equal(real_finish(op), 0);
 }
 
-static bool has_failed(void *arg)
+static bool pauses(void *hub)
 {
     struct ph_status status;
-    ph_status(arg, &status);
-    return status.by_state[PH_STATE_FAILED] == 1;
+    ph_status(hub, &status);
+    return status.by_state[PH_STATE_BACKOFF] == 1;
 }
 
-/* Each hub of a node has a lease of its own; with its end only its processes end. */
+static bool runs(void *hub)
+{
+    struct ph_status status;
+    ph_status(hub, &status);
+    return status.by_state[PH_STATE_RUNNING] == 1;
+}
+
+/* Each hub of a node has a lease of its own; with its end only its processes end. They start
+ * again when it is renewed, although they have no restart left. */
 static void hubs_have_leases_of_their_own(void **state)
 {
     (void)state;
@@ -256,9 +264,9 @@ static void hubs_have_leases_of_their_own(void **state)
     real_start(other, "p", real_shell_spec("exec sleep 1000", "max_restarts=0"));
     assert_int_equal(ph_lookup(other, "p", &before), 0);
     in_hub(ours, lose_lease);
-    assert_true(eventually(has_failed, ours, SOON_MS));
+    assert_true(eventually(pauses, ours, SOON_MS));
     in_hub(ours, lift_lease);
-    real_start(ours, "q", real_shell_spec("exec sleep 1000", ""));
+    assert_true(eventually(runs, ours, SOON_MS));
     assert_int_equal(ph_lookup(other, "p", &after), 0);
     assert_int_equal(after.state, PH_STATE_RUNNING);
     assert_int_equal(after.pid, before.pid);

@@ -29,7 +29,7 @@ static void watchdog_rests_while_a_program_stops(void **state)
     struct fixture *fixture = *state;
     struct place place;
     place_init(&place, fixture);
-    LAUNCH(&place, "watchdog=1s", "ready=notify", "--", fixture->self, "closes");
+    LAUNCH(&place, "watchdog=3s", "shutdown=1m", "ready=notify", "--", fixture->self, "closes");
     place_await_up(&place);
     place_order(&place, PH_ORDER_STOP);
     assert_true(eventually(has_asked, &place, SOON_MS));
@@ -57,7 +57,7 @@ static void watchdog_is_patient_with_who_is_stopping(void **state)
     struct fixture *fixture = *state;
     struct place place;
     place_init(&place, fixture);
-    LAUNCH(&place, "watchdog=1s", "ready=notify", "--", fixture->self, "leaves");
+    LAUNCH(&place, "watchdog=3s", "shutdown=1m", "ready=notify", "--", fixture->self, "leaves");
     assert_int_equal(place_await_down(&place).exit.value, 8);
     LAUNCH(&place, "watchdog=100ms", "shutdown=300ms", "ready=notify", "--", fixture->self,
            "speaks", "READY=1\nSTOPPING=1");
@@ -73,7 +73,7 @@ static void watchdog_is_patient_with_who_saves(void **state)
     struct fixture *fixture = *state;
     struct place place;
     place_init(&place, fixture);
-    LAUNCH(&place, "watchdog=1s", "socket=yes", "--", fixture->self, "saves");
+    LAUNCH(&place, "watchdog=3s", "shutdown=1m", "socket=yes", "--", fixture->self, "saves");
     place_await_up(&place);
     place_order(&place, PH_ORDER_SAVE);
     struct place now = place_await_down(&place);

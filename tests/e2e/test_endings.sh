@@ -115,7 +115,8 @@ on n1 'migrate logger to n2' >/dev/null 2>&1 && fail "it has moved without a pla
 expect "$before" on n1 'pids logger'
 
 # What a program has said before it failed on the target of a move is kept.
-expect_code 0 on n1 "start picky alive=500ms -- sh -c 'mkdir $DIR/first || { echo one; echo two; exit 1; }; exec sleep 1000'"
+expect_code 0 on n1 "start picky check='exec:rmdir $DIR/first/up' check.every=1h \
+    -- sh -c 'mkdir $DIR/first || { echo one; echo two; exit 1; }; mkdir $DIR/first/up; exec sleep 1000'"
 other=$([ "$(on n1 'children picky' | cut -f3)" = n1 ] && echo n2 || echo n1)
 on n1 "migrate picky to $other mode=cold timeout=10s" >/dev/null 2>&1 && fail "it has moved"
 has_kept() { on n1 'tail picky match=one' | cut -f2,5 | grep -qx "$other.one"; }

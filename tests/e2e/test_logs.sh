@@ -94,6 +94,7 @@ on n1 "start $there restart=temporary -- sh -c 'echo one; echo two'" >/dev/null
 eventually grep -qx "$there | two" "$DIR/later.out"
 on n1 "start $here restart=temporary -- echo three" >/dev/null
 eventually grep -qx "$here | three" "$DIR/later.out"
+on n1 "wait count($there) = 0" || fail "$there has not ended"
 on n1 "start $there restart=temporary -- echo four" >/dev/null
 eventually grep -qx "$there | four" "$DIR/later.out"
 on n1 'stop late-first' >/dev/null

@@ -54,7 +54,7 @@ attach "start p-[1..$COUNT] -- /bin/sleep 12345" >/dev/null || fail "start of $C
 "$PROCHUB" attach -o tsv -e 'children p-*' | cut -f6 >"$DIR/before"
 [ "$(sort -u "$DIR/before" | wc -l)" = "$COUNT" ] || fail "$COUNT processes"
 xargs kill -KILL <"$DIR/before"
-expect_code 0 attach "wait restarts >= $COUNT timeout=60s" \
+expect_code 0 attach "wait count(where restarts = 1) = $COUNT timeout=60s" \
     "wait count(where state = running) = $COUNT timeout=60s"
 "$PROCHUB" attach -o tsv -e 'children p-*' | cut -f6 >"$DIR/after"
 [ "$(sort -u "$DIR/after" | wc -l)" = "$COUNT" ] || fail "all run again"
@@ -64,7 +64,7 @@ keeper=$(pgrep -P "$node" -x prochub-keeper)
 
 # kill -9 of the keeper leaves nothing behind: the node starts them again under a new one.
 kill -KILL "$keeper"
-expect_code 0 attach "wait restarts >= $((2 * COUNT)) timeout=60s" \
+expect_code 0 attach "wait count(where restarts >= 2) = $COUNT timeout=60s" \
     "wait count(where state = running) = $COUNT timeout=60s"
 while read -r pid; do
     eventually is_gone "$pid"

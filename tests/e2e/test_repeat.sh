@@ -62,9 +62,10 @@ expect_code 2 attach 'start tick wait=exit'
 
 # A run that is moved begins again, and its normal end on the target counts, also within `alive=`.
 node a --listen 'tcp://127.0.0.1:*'
-expect_code 0 on a "start brief every=1h exit_ok=3 alive=1s -- sh -c 'echo >>$DIR/brief; test -e $DIR/go || exec sleep 1000; exit 3'" \
+expect_code 0 on a "start brief every=1h exit_ok=3 alive=1s -- sh -c 'echo >>$DIR/brief; test -e $DIR/go || { : >$DIR/waits; exec sleep 1000; }; exit 3'" \
     'migrate brief to a'
 node b --listen 'tcp://127.0.0.1:*' --join "$(grep -o 'tcp://[0-9.:]*' "$DIR/a.log" | head -n 1)"
+eventually test -e "$DIR/waits"
 : >"$DIR/go"
 expect_code 0 on a 'wait nodes = 2' 'migrate brief to b' 'wait child brief state = backoff'
 expect 2 runs brief

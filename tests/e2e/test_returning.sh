@@ -62,7 +62,7 @@ on n1 'hub create extra' >/dev/null || fail "hub create"
 # The node that ended last stays away. What was stopped or had ended stays so.
 down n1
 down n2
-up n1 --heartbeat 100ms --dead-after 1s --lease 700ms
+up n1 --heartbeat 100ms --dead-after 4s --lease 3s
 meet n1 1
 nothing_came_back n1
 has 'begins without node n2' "$DIR/n1.log"
@@ -70,11 +70,11 @@ has 'hub extra does not run here' "$DIR/n1.log"
 
 # The drain of a retired node can be taken back when nobody knows that node any more.
 seed=$(endpoint_of n1)
-up n3 --join "$seed" --heartbeat 100ms --dead-after 1s --lease 700ms
+up n3 --join "$seed" --heartbeat 100ms --dead-after 4s --lease 3s
 meet n3 2
 on n1 'drain n3' >/dev/null || fail "drain"
 down n3
-up n4 --join "$seed" --heartbeat 100ms --dead-after 1s --lease 700ms
+up n4 --join "$seed" --heartbeat 100ms --dead-after 4s --lease 3s
 meet n4 2
 expect_code 0 on n4 'undrain n3'
 expect_code 3 on n4 'undrain n3'

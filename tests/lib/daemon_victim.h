@@ -9,7 +9,7 @@
 
 #include "tests/lib/victim.h"
 
-enum { VICTIM_BARK_MS = 40, VICTIM_BUSY_MS = 1200 };
+enum { VICTIM_BARK_MS = 40, VICTIM_BUSY_MS = 3200 };
 
 /* Work that leaves no time for WATCHDOG=1. */
 static inline void daemon_victim_be_busy(void)

@@ -185,9 +185,9 @@ static void readers_see_only_whole_and_living_children(void **state)
     ph_prng_init(&prng, 42);
     for (unsigned i = 0; i < READERS; i++)
         assert_int_equal(pthread_create(&readers[i], NULL, reader_main, &arena), 0);
-    for (unsigned i = 0; i < ROUNDS / 8; i++) {
+    /* The readers may be late. */
+    for (unsigned i = 0; i < ROUNDS / 8 || !arena.found || !arena.walked; i++)
         created += step(&arena, &prng, children, spec);
-    }
     atomic_store_explicit(&arena.stop, true, memory_order_relaxed);
     for (unsigned i = 0; i < READERS; i++)
         pthread_join(readers[i], NULL);

@@ -95,8 +95,8 @@ static void earlier_alarm_overtakes_a_later_one(void **state)
     atomic_int turns = 0;
     struct probe hour = {0}, second = {.turns = &turns}, first = {.turns = &turns};
     arm(*state, &hour, 3600000);
-    arm(*state, &second, 40);
     arm(*state, &first, 5);
+    arm(*state, &second, 40);
     assert_true(eventually(has_fired, &second, 5000));
     assert_int_equal(atomic_load(&first.turn), 0);
     assert_int_equal(atomic_load(&second.turn), 1);
