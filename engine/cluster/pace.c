@@ -35,6 +35,14 @@ uint64_t ph_pace_gap_ms(const struct ph_cluster *cluster, uint64_t least_ms)
     return cluster->period_ms > least_ms ? cluster->period_ms : least_ms;
 }
 
+void ph_pace_note_slow_step(struct ph_hub *hub, uint64_t end_ms)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (cluster && cluster->last_heartbeat_ms == hub->now_ms &&
+        cluster->early.next_ms < end_ms + PH_SLOW_STEP_MS)
+        cluster->early.next_ms = end_ms + PH_SLOW_STEP_MS;
+}
+
 void ph_pace_take(const struct ph_hub *hub, struct ph_pace *pace, uint64_t least_ms)
 {
     uint64_t gap_ms = ph_pace_gap_ms(hub->cluster, least_ms);

@@ -35,6 +35,11 @@ uint64_t ph_pace_end_ms(const struct ph_hub *, uint64_t length_ms);
 uint64_t ph_pace_gap_ms(const struct ph_cluster *, uint64_t least_ms);
 /* Counts a frame that is sent now. After a burst, frames keep a gap of at least `least_ms`. */
 void ph_pace_take(const struct ph_hub *, struct ph_pace *, uint64_t least_ms);
+/* A step has taken PH_SLOW_STEP_MS or more, until `end_ms`. If it has sent heartbeats, the next
+ * early one waits. Otherwise a node that loses its processor whenever it sends answers each
+ * heartbeat in its queue, and reads the last ones too late for its lease. */
+enum { PH_SLOW_STEP_MS = 10 };
+void ph_pace_note_slow_step(struct ph_hub *, uint64_t end_ms);
 
 /* The time from which the member's next row may be sent. In a mass start or move most children are
  * done before a member could read that they are starting or moving. So such a row, and with it the

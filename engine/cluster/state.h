@@ -122,7 +122,7 @@ struct ph_cluster {
     struct ph_hub_timer timer; /* fires at the earliest deadline of the cluster half */
     uint64_t armed_ms;         /* deadline that the timer is set to */
 
-    /* By heartbeat.c, reach.c: */
+    /* By heartbeat.c, reach.c, pace.c: */
     uint64_t next_heartbeat_ms, last_heartbeat_ms; /* the next regular one; the last one */
     struct ph_reach reach;
     struct ph_pace early; /* limits early heartbeats */

@@ -10,6 +10,7 @@
 #include "engine/base/supply.h"
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/directory.h"
+#include "engine/cluster/pace.h"
 #include "engine/node/host_exec.h"
 #include "engine/node/jobs.h"
 #include "engine/node/load.h"
@@ -302,6 +303,8 @@ static void end_step(struct ph_host *host, struct step_clock *clock, enum ph_eve
     uint64_t after_ns = ph_now_ns(), ns = after_ns - clock->now_ns;
     clock->now_ns = after_ns;
     ph_stats_step(host->stats, ph_sched_worker(), type, ns);
+    if (ns >= PH_SLOW_STEP_MS * UINT64_C(1000000))
+        ph_pace_note_slow_step(&host->hub, after_ns / 1000000);
     uint64_t cpu_ns = clock->cpu_ns ? step_cpu_ns(clock, ns) : 0;
     if (may_be_long)
         ph_stats_cpu(host->stats, ph_sched_worker(), type, cpu_ns);

@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/due.h"
+
 /* The limit is reached by about a hundred events. */
 enum { LIMIT = 100 * (PH_RECORD_OVERHEAD + 32), LATE_MS = 200 };
 
@@ -240,6 +242,22 @@ static void backlog_is_not_waited_for_for_ever(void **state)
     }
 }
 
+/* The node reads its queue in that pause, and answers all questions at once. */
+static void slow_heartbeat_is_followed_by_a_pause(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    uint64_t before_ms = hub->cluster->last_heartbeat_ms;
+    while (hub->cluster->last_heartbeat_ms == before_ms)
+        fc_run(c, 1);
+    uint64_t sent_ms = hub->cluster->last_heartbeat_ms;
+    ph_pace_note_slow_step(hub, sent_ms + 20);
+    ph_due_at_end(hub->cluster, PH_DUE_HEARTBEAT); /* as a heartbeat that wants an answer does */
+    ph_due_wake(hub, hub->now_ms);
+    fc_run(c, 20 + 2 * PH_SLOW_STEP_MS);
+    assert_int_equal(hub->cluster->last_heartbeat_ms, sent_ms + 20 + PH_SLOW_STEP_MS);
+}
+
 #define CONGESTION_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -257,6 +275,7 @@ int main(void)
         CONGESTION_TEST(leaving_reader_forwards_a_late_message),
         CONGESTION_TEST(answered_flush_ends_after_dead_after),
         CONGESTION_TEST(lost_flush_is_repeated),
+        CONGESTION_TEST(slow_heartbeat_is_followed_by_a_pause),
         CONGESTION_TEST(each_leave_has_its_own_flush),
         cmocka_unit_test(backlog_is_not_waited_for_for_ever),
     };
