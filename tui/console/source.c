@@ -220,7 +220,13 @@ static void fetch_locked(struct ph_source *source, enum ph_slot index)
     slot->wanted_ms = 0;
     pthread_mutex_unlock(&source->lock);
     uint64_t began_ns = ph_now_ns();
+    bool was_open = source->fetch.client != NULL;
     struct ph_data *data = run_or_older(&source->fetch, command, tag);
+    /* The node may have been restarted since the last fetch. */
+    if (was_open && !source->fetch.client) {
+        ph_data_destroy(data);
+        data = run_or_older(&source->fetch, command, tag);
+    }
     ph_free(command);
     pthread_mutex_lock(&source->lock);
     slot->running = false;
