@@ -704,7 +704,9 @@ static void bound_keys_ask_as_well(void **state)
     press(screen, "x");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
     assert_string_equal(ph_text_str(&screen->question.command), "signal 'worker-00005' HUP");
-    press(screen, "n:bind all x\r");
+    press(screen, "n*x");
+    assert_true(shows(screen, "the tags are still being set"));
+    press(screen, ":bind all x\r");
     for (size_t i = 0; i < PH_COUNT_OF(wrong); i++) {
         press(screen, "x");
         assert_true(shows(screen, "x means nothing here"));

@@ -146,6 +146,8 @@ static void put_risks(const struct ph_question *question, const struct ph_model 
 {
     if (question->replaced)
         ph_text_printf(out, "%zu of them restarted or moved after you chose. ", question->replaced);
+    else if (has_children(question) && question->children && !model->data[PH_SLOT_AFFECTED])
+        ph_text_put(out, "Not yet checked for restarts. ");
     if (question->deed.interrupts && sum_of(model, "queue"))
         ph_text_printf(out, "They have %s unread messages. ",
                        ph_human_count(sum_of(model, "queue"), PH_HUMAN));

@@ -278,16 +278,18 @@ static unsigned act_anywhere(struct ph_screen *screen, enum ph_action action, co
     return actions[action] ? actions[action](screen, action, argument) : act_simply(screen, action);
 }
 
-/* Copies a line, with the chosen children in place of ID. False: there are none. */
-static bool expand(const struct ph_screen *screen, const char *text, struct ph_text *out)
+/* Copies a line, with the chosen children in place of ID. Returns why that fails, or NULL. */
+static const char *expand(const struct ph_screen *screen, const char *text, struct ph_text *out)
 {
     const char *rest = text + strcspn(text, " ");
     bool named = strncmp(rest, " ID", 3) == 0 && (rest[3] == ' ' || !rest[3]);
     ph_text_append(out, text, (size_t)(rest - text) + named);
+    if (named && screen->model.tags.pending)
+        return "the tags are still being set";
     if (named && !ph_put_target(out, tags_of(screen), screen->wants.row))
-        return false;
+        return "no child under the cursor";
     ph_text_put(out, named ? rest + 3 : rest);
-    return true;
+    return NULL;
 }
 
 static unsigned run_line(struct ph_screen *screen, const char *text, bool by_key)
@@ -329,14 +331,12 @@ unsigned ph_screen_press(struct ph_screen *screen, const struct ph_binding *bind
 unsigned ph_screen_line(struct ph_screen *screen, const char *text, bool by_key)
 {
     struct ph_text line = PH_TEXT_INIT;
-    const char *argument;
-    bool found = true;
+    const char *argument, *why = NULL;
     if (by_key && !ph_keys_command(text, screen->page, &argument))
-        found = expand(screen, text, &line);
+        why = expand(screen, text, &line);
     else
         ph_text_put(&line, text);
-    unsigned effect = found ? run_line(screen, ph_text_str(&line), by_key)
-                            : refuse(screen, "no child under the cursor");
+    unsigned effect = why ? refuse(screen, why) : run_line(screen, ph_text_str(&line), by_key);
     ph_text_fini(&line);
     return effect;
 }

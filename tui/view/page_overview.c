@@ -57,9 +57,13 @@ static void lay_out_dashboard(struct overview *overview, int rest, int cols)
                   overview->node_rows - 1, cols - overview->left_cols - 1);
 }
 
-static void want_dashboard(const struct overview *overview, struct ph_wants *wants)
+/* The children of a small hub are cheap to fetch, however long a far node takes to answer. */
+static void want_dashboard(const struct overview *overview, const struct ph_model *model,
+                           struct ph_wants *wants)
 {
-    ph_want(wants, PH_SLOT_BUSIEST, PH_POLLED, "top sort=-%s first=failures",
+    enum { FEW = 1000 };
+    bool small = ph_json_uint(ph_model_status(model), "children", 0) <= FEW;
+    ph_want(wants, PH_SLOT_BUSIEST, small ? PH_LIVE : PH_POLLED, "top sort=-%s first=failures",
             wants->at_ms ? "since" : "cpu");
     ph_want_window(wants, PH_SLOT_BUSIEST, 0, "limit=%d", overview->event_rows);
     ph_want(wants, PH_SLOT_MOVES, PH_ON_CHANGE, "moves");
@@ -89,7 +93,7 @@ static void overview_update(void *state, struct ph_model *model, int rows, int c
         cols >= PH_DASHBOARD_COLS && rows >= DASHBOARD_ROWS_MIN ? cols / 2 - 1 : 0;
     if (overview->left_cols) {
         lay_out_dashboard(overview, rows - overview->head_rows, cols);
-        want_dashboard(overview, wants);
+        want_dashboard(overview, model, wants);
     } else {
         lay_out_column(overview, model, rows - overview->head_rows, cols);
     }
