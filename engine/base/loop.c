@@ -116,6 +116,7 @@ static struct ph_alarm *take_due(struct ph_loop *loop, uint64_t now_ms)
 
 static void allow_for_stall(struct ph_loop *loop, uint64_t now_ms)
 {
+    loop->stall_ms = now_ms;
     for (struct ph_alarm *alarm = loop->alarms; alarm; alarm = alarm->next) {
         uint64_t least_ms = ph_deadline(now_ms, alarm->grace_ms);
         if (alarm->stalls && alarm->deadline_ms < least_ms) {
@@ -131,6 +132,8 @@ static void look_for_stall(struct ph_loop *loop, uint64_t woke_ms, bool interrup
 {
     uint64_t now_ms = ph_now_ms();
     uint64_t since_ms = woke_ms < loop->next_ms ? woke_ms : loop->next_ms;
+    if (since_ms < loop->stall_ms) /* `next_ms` may still be of the time before it */
+        since_ms = loop->stall_ms;
     if (interrupted || now_ms >= ph_deadline(since_ms, PH_STALL_MS))
         allow_for_stall(loop, now_ms);
 }

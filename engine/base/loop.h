@@ -39,7 +39,8 @@ struct ph_alarm {
 struct ph_loop {
     int epoll;
     struct ph_alarm *alarms;
-    uint64_t next_ms; /* no alarm is due before this time */
+    uint64_t next_ms;  /* no alarm is due before this time */
+    uint64_t stall_ms; /* when the last stall was allowed for */
 };
 
 PH_MUST_CHECK int ph_loop_init(struct ph_loop *);

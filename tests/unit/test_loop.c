@@ -33,6 +33,7 @@ static void limit_begins_again_after_some_stalls(void **state)
     ph_alarm_limit(&loop, &limit, 0, MINUTE_MS);
     for (unsigned i = 0; i <= PH_STALLS_MAX; i++) {
         assert_non_null(limit.link);
+        loop.stall_ms = 0; /* as if the last one were long ago */
         ph_alarm_set(&loop, &limit, ph_now_ms());
         ph_alarm_set(&loop, &ordinary, ph_now_ms() - PH_STALL_MS);
         ph_loop_turn(&loop, 0);
@@ -63,6 +64,25 @@ static void interrupted_wait_is_a_stall(void **state)
     ph_loop_turn(&loop, -1);
     assert_int_equal(setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL), 0);
     assert_true(limit.deadline_ms > ph_now_ms() + MINUTE_MS);
+    ph_loop_fini(&loop);
+}
+
+/* An alarm may still be late in the next turn. */
+static void one_stall_counts_once(void **state)
+{
+    (void)state;
+    struct ph_loop loop;
+    struct ph_alarm limit = {.ring = ring}, ordinary = {.ring = ring};
+    assert_int_equal(ph_loop_init(&loop), 0);
+    ph_alarm_limit(&loop, &limit, 0, MINUTE_MS);
+    uint64_t begun_ms = ph_now_ms();
+    for (unsigned turn = 0; turn < 2; turn++) {
+        ph_alarm_set(&loop, &limit, ph_now_ms() + MINUTE_MS / 2);
+        ph_alarm_set(&loop, &ordinary, begun_ms - PH_STALL_MS);
+        ph_loop_turn(&loop, 0);
+    }
+    unsigned real_stalls = ph_now_ms() >= begun_ms + PH_STALL_MS;
+    assert_in_range(PH_STALLS_MAX - limit.stalls, 1, 1 + real_stalls);
     ph_loop_fini(&loop);
 }
 
@@ -111,6 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(limit_begins_again_after_some_stalls),
         cmocka_unit_test(interrupted_wait_is_a_stall),
+        cmocka_unit_test(one_stall_counts_once),
         cmocka_unit_test(stall_in_a_handler_blames_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
