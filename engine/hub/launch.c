@@ -708,6 +708,7 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
     if (supervision->retrying)
         ph_super_count_anew(supervision);
     ph_super_set_again(child, again);
+    supervision->by_hub_end = hub->stopping && !again;
     supervision->killed = false;
     supervision->restarting = supervision->resumes = false;
     if (supervision->altering) { /* it has no instance yet: PH_SUPER_ALTERED ends it */

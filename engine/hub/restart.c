@@ -284,8 +284,11 @@ bool ph_restart_end_last_run(struct ph_hub *hub, struct ph_child *child, struct 
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     struct ph_exit *exit = call->exit;
-    if (!exit || !exit->unasked || exit->how == PH_EXIT_EXEC || exit->lease_over || hub->fenced ||
-        ph_child_is_replica(child) || child->supervision->standby || child->supervision->again ||
+    const struct ph_supervision *supervision = child->supervision;
+    if (!supervision->by_hub_end || supervision->again || supervision->standby || hub->fenced ||
+        ph_child_is_replica(child))
+        return false;
+    if (!exit || !exit->unasked || exit->how != PH_EXIT_CODE || !ph_exit_is_normal(exit, spec) ||
         ph_restart_is_wanted(spec, exit))
         return false;
     if (spec->every) {

@@ -500,7 +500,7 @@ static void stopping_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     hub->hanging -= child->supervision->hangs;
     child->supervision->hangs = child->supervision->saving = false;
     ph_super_note_end(hub, child);
-    if (hub->stopping && ph_restart_end_last_run(hub, child, call))
+    if (ph_restart_end_last_run(hub, child, call))
         return;
     if (call->exit && child->supervision->again)
         ph_super_publish_exit(hub, child, exit_of(call));

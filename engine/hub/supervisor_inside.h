@@ -37,6 +37,7 @@ struct ph_supervision {
     int64_t set_back_ms;  /* … the time of day when the clock was found far behind that; or 0 */
     int64_t next_ms;      /* it waits for that time of day; 0: it does not */
     bool restored;        /* `unused` is what a crash has brought back, so a restart drops it */
+    bool by_hub_end;      /* the end of the hub has begun its stop */
     bool anew;            /* it was restarted on request, and has not been up since */
     uint8_t was_past;     /* how it was remembered, until it is up; 0: it was not */
     bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
@@ -134,8 +135,9 @@ void ph_restart_stay_failed(struct ph_hub *, struct ph_child *);
 /* An instance has ended by itself after that time: restarts the child, gives it up, removes it or
  * leaves it to another node. `exit` is moved. */
 void ph_restart_recover(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);
-/* The hub ends, and has stopped a child. If that is a job that had just ended by itself, its run
- * counts, or it would be repeated after a restart of the node. True: the child is removed. */
+/* A child that was being stopped is down. If the hub's end has stopped a job that had just
+ * succeeded, its run counts, or it would be repeated after a restart of the node. True: the child
+ * is removed. */
 bool ph_restart_end_last_run(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 /* Leaves the child to another node, if this one cannot run it and another one may. Then `exit` is
  * moved, and the child waits here until it has been moved. One that was given up and only tried

@@ -229,29 +229,34 @@ static void run_that_ends_as_its_move_begins_counts(void **state)
     assert_int_equal(fc_starts(c), 1);
 }
 
-/* The same when the order to stop arrives, because the node ends; also for a job that runs once. */
+/* The same when the order to stop arrives, because the node ends; also for a job that runs once. It
+ * runs again if the order has ended it, if it has failed, or if a restart was asked for. */
 static void run_that_ends_as_its_node_does_counts(void **state)
 {
+    enum { SUCCEEDED, OBEYED, FAILED, RESTARTED, CASES };
     static const char *const specs[] = {"every=1h", "restart=temporary"};
     (void)state;
-    for (size_t i = 0; i < 2 * PH_COUNT_OF(specs); i++) {
-        bool unasked = i % 2;
+    for (size_t i = 0; i < CASES * PH_COUNT_OF(specs); i++) {
+        size_t how = i % CASES;
         struct fake_cluster *c = fc_create(0, "");
         c->keeps = true;
         fc_begin(c, 0, "");
         fc_settle(c);
-        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", specs[i / 2]), 1000), 0);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", specs[i / CASES]), 1000), 0);
         c->nodes[0]->lingers = true;
+        if (how == RESTARTED)
+            (void)fake_restart(fc_hub(c, 0), "job");
+        fc_run(c, 10);
         struct ph_op *end = fake_shutdown(fc_hub(c, 0));
         fc_run(c, 100);
-        fc_exit(c, 0, "job", 0);
+        fc_exit(c, 0, "job", how == FAILED);
         ph_container_of(c->nodes[0]->posts_last, struct fc_post, next)->event->child.exit->unasked =
-            unasked;
+            how != OBEYED;
         assert_int_equal(fc_wait(c, end, 1000), 0);
         fc_kill(c, 0, true);
         fc_begin(c, 0, "");
         fc_run(c, MINUTE);
-        assert_int_equal(c->nodes[0]->starts, !unasked);
+        assert_int_equal(c->nodes[0]->starts, how != SUCCEEDED);
         fc_destroy(c);
     }
 }

@@ -411,24 +411,24 @@ static bool has_pid(void *arg)
 }
 
 /* Launches a program that is `starting`. Its keeper gets no timers, so that a stop of it lasts. */
-static void launch_starting(struct place *place, struct fixture *fixture, const char *restart)
+static void launch_starting(struct place *place, struct fixture *fixture)
 {
     struct rlimit usual;
     assert_int_equal(getrlimit(RLIMIT_SIGPENDING, &usual), 0);
     assert_int_equal(setrlimit(RLIMIT_SIGPENDING, &(struct rlimit){0, usual.rlim_max}), 0);
     place_init(place, fixture);
-    LAUNCH(place, "alive=1h", restart, "--", "sleep", "1000");
+    LAUNCH(place, "alive=1h", "--", "sleep", "1000");
     assert_true(eventually(has_pid, place, SOON_MS));
     assert_int_equal(setrlimit(RLIMIT_SIGPENDING, &usual), 0);
 }
 
-static void kill_behind_stopped_keeper(struct place *place)
+static void kill_behind_stopped_keeper(struct place *place, int signal_number)
 {
     int pid = place_pid(place), keeper = keeper_pid();
     assert_true(keeper > 0);
     assert_int_equal(kill(keeper, SIGSTOP), 0);
     assert_int_equal(waitpid(keeper, NULL, WUNTRACED), keeper);
-    assert_int_equal(kill(pid, SIGKILL), 0);
+    assert_int_equal(kill(pid, signal_number), 0);
     assert_true(eventually(pid_is_gone, &pid, SOON_MS));
 }
 
@@ -451,9 +451,9 @@ static void let_alive_pass(struct place *place)
 static void a_late_keeper_is_no_sign_of_life(void **state)
 {
     struct place dead, living;
-    launch_starting(&dead, *state, "restart=permanent");
-    launch_starting(&living, *state, "restart=permanent");
-    kill_behind_stopped_keeper(&dead);
+    launch_starting(&dead, *state);
+    launch_starting(&living, *state);
+    kill_behind_stopped_keeper(&dead, SIGKILL);
     let_alive_pass(&dead);
     let_alive_pass(&living);
     place_await_up(&living);
@@ -463,23 +463,35 @@ static void a_late_keeper_is_no_sign_of_life(void **state)
     place_end(&living);
 }
 
-/* A move or the next start of the node would run it again. The keeper reads the order either after
- * the program's end, or before. */
-static void job_that_has_ended_is_not_taken_for_stopped(void **state)
+static bool has_set_its_trap(void *fixture)
+{
+    return access(((struct fixture *)fixture)->file, F_OK) == 0;
+}
+
+/* A move or the next start of the node would run it again. That is right if it has ended by the
+ * order, or has failed: whatever ends the node may have killed it. */
+static void job_that_has_succeeded_is_not_taken_for_stopped(void **state)
 {
     static const enum ph_order_type orders[] = {PH_ORDER_SAVE, PH_ORDER_STOP};
-    for (size_t i = 0; i < 2 * PH_COUNT_OF(orders); i++) {
+    static const int signals[] = {0, SIGTERM, SIGKILL};
+    struct fixture *fixture = *state;
+    for (size_t i = 0; i < PH_COUNT_OF(orders) * PH_COUNT_OF(signals); i++) {
         struct place job, living;
-        bool has_ended = i % 2;
-        launch_starting(&job, *state, "restart=temporary");
-        launch_starting(&living, *state, "restart=permanent");
-        if (has_ended)
-            kill_behind_stopped_keeper(&job);
-        place_order(&job, orders[i / 2]);
+        int number = signals[i / PH_COUNT_OF(orders)];
+        launch_starting(&living, fixture);
+        place_init(&job, fixture);
+        LAUNCH(&job, "alive=1h", "restart=temporary", "--", "sh", "-c",
+               "trap 'exit 0' TERM; sleep 1000 & : >\"$0\"; wait", fixture->file);
+        assert_true(eventually(has_set_its_trap, fixture, SOON_MS) &&
+                    eventually(has_pid, &job, SOON_MS));
+        assert_int_equal(unlink(fixture->file), 0);
+        if (number)
+            kill_behind_stopped_keeper(&job, number);
+        place_order(&job, orders[i % PH_COUNT_OF(orders)]);
         let_alive_pass(&living);
         place_await_up(&living); /* so the monitor has read the order */
         kill(keeper_pid(), SIGCONT);
-        assert_int_equal(place_await_down(&job).exit.unasked, has_ended);
+        assert_int_equal(place_await_down(&job).exit.unasked, number == SIGTERM);
         place_destroy(&job);
         place_end(&living);
     }
@@ -491,12 +503,12 @@ static void dead_program_misses_no_watchdog(void **state)
     struct fixture *fixture = *state;
     struct place dead, living;
     char later[32];
-    launch_starting(&living, fixture, "restart=permanent");
+    launch_starting(&living, fixture);
     uint64_t begun_ms = ph_now_ms();
     place_init(&dead, fixture);
     LAUNCH(&dead, "watchdog=3s", "ready=notify", "--", fixture->self, "healthy");
     place_await_up(&dead);
-    kill_behind_stopped_keeper(&dead);
+    kill_behind_stopped_keeper(&dead, SIGKILL);
     snprintf(later, sizeof later, "%ums", (unsigned)(ph_now_ms() - begun_ms) + 3500);
     set_alive(&living, later);
     place_await_up(&living); /* so the watchdog has rung */
@@ -511,8 +523,8 @@ static void a_silent_keeper_holds_no_start_for_ever(void **state)
 {
     enum { LONGEST_MS = (1 + PH_STALLS_MAX) * 10000 }; /* each stall begins the 10 s again */
     struct place dead;
-    launch_starting(&dead, *state, "restart=permanent");
-    kill_behind_stopped_keeper(&dead);
+    launch_starting(&dead, *state);
+    kill_behind_stopped_keeper(&dead, SIGKILL);
     let_alive_pass(&dead);
     bool went_on = eventually(place_is_up, &dead, LONGEST_MS + SOON_MS);
     kill(keeper_pid(), SIGCONT);
@@ -657,7 +669,7 @@ int main(int argc, char **argv)
         TEST(a_job_may_end_well_at_once),
         TEST(a_late_keeper_is_no_sign_of_life),
         TEST(dead_program_misses_no_watchdog),
-        TEST(job_that_has_ended_is_not_taken_for_stopped),
+        TEST(job_that_has_succeeded_is_not_taken_for_stopped),
         TEST(a_silent_keeper_holds_no_start_for_ever),
         TEST(invalid_datagrams_are_counted),
         TEST(a_missed_watchdog_kills),

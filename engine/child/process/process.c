@@ -306,11 +306,18 @@ static bool fails_to_load(const struct ph_process *process)
     return process->protocol.load.length && !process->protocol.loaded;
 }
 
+/* Is it a job that has succeeded before an order could reach it? It must not run again. A failure
+ * may come from what ends the node, and a socket may have carried the order. */
+static bool has_finished(const struct ph_process *process, const struct ph_exit *exit)
+{
+    return exit->unasked && ph_spec_is_job(process->spec) && !process->speaks &&
+           exit->how == PH_EXIT_CODE && ph_exit_is_normal(exit, process->spec);
+}
+
 static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
 {
     struct ph_process *process = of_spawn(spawn);
-    /* A job that the order came too late for must not run again. A socket may have told it. */
-    if (exit->unasked && ph_spec_is_job(process->spec) && !process->speaks)
+    if (has_finished(process, exit))
         process->dismissed = process->saving = false;
     /* A state that the program has given in full stays good, however it ends after that. */
     bool whole = !*process->failed || process->protocol.state == PH_CHILD_PROTOCOL_SAVED;
