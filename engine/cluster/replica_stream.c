@@ -35,9 +35,8 @@ bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
            hub->kind_of(spec)->can_prepare(spec);
 }
 
-/* Has a `restart` begun an instance since a state was saved? It leaves the intent as it is. A claim
- * that only obeys that intent is no sign of one: a second `start` may be younger than the instance.
- */
+/* Has a `restart` begun an instance since a state was saved? It leaves the intent as it is. To obey
+ * that intent is no sign of one: a second `start` may be younger than the instance. */
 static bool was_restarted_since(const struct ph_entry *entry, uint64_t clock, uint64_t epoch)
 {
     uint64_t saved = clock > epoch ? clock : epoch;
