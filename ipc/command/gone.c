@@ -126,7 +126,8 @@ static void await_all_members(struct ph_session *session, const struct ph_hub *h
                                  .deadline_ms = ph_now_ms() + session->node->dead_after_ms};
     struct ph_text rows = PH_TEXT_INIT;
     size_t count = ph_session_others(session, hub, nodes);
-    for (size_t i = 0; i < count; i++) {
+    /* After that time the others have had long enough, and could not answer in it. */
+    for (size_t i = 0; i < count && ph_now_ms() < inquiry.deadline_ms; i++) {
         inquiry.node = nodes[i];
         int rc = ph_session_inquire(session, &inquiry, &rows);
         if (rc == PH_ETIMEOUT || rc == PH_ECONNECTION)
