@@ -497,6 +497,30 @@ static void job_that_has_succeeded_is_not_taken_for_stopped(void **state)
     }
 }
 
+/* The same with a socket. A job that ends because it has read `save` has not finished. */
+static void job_with_a_socket_has_succeeded_unless_it_was_saved(void **state)
+{
+    static const char script[] = "trap 'exit 0' TERM; exec <&$PROCHUB_SOCKET >&$PROCHUB_SOCKET;"
+                                 "read -r role; echo ok; read -r save";
+    for (unsigned i = 0; i < 3; i++) {
+        struct place job, living;
+        bool ends_first = i < 2;
+        launch_starting(&living, *state);
+        place_init(&job, *state);
+        LAUNCH(&job, "socket=yes", "restart=temporary", "--", "bash", "-c", script);
+        place_await_up(&job);
+        if (ends_first)
+            kill_behind_stopped_keeper(&job, SIGTERM);
+        place_order(&job, i ? PH_ORDER_SAVE : PH_ORDER_STOP);
+        let_alive_pass(&living);
+        place_await_up(&living); /* so the monitor has read the order */
+        kill(keeper_pid(), SIGCONT);
+        assert_int_equal(place_await_down(&job).exit.unasked, ends_first);
+        place_destroy(&job);
+        place_end(&living);
+    }
+}
+
 /* Its own end would be lost, and a job that has succeeded would run again. */
 static void dead_program_misses_no_watchdog(void **state)
 {
@@ -670,6 +694,7 @@ int main(int argc, char **argv)
         TEST(a_late_keeper_is_no_sign_of_life),
         TEST(dead_program_misses_no_watchdog),
         TEST(job_that_has_succeeded_is_not_taken_for_stopped),
+        TEST(job_with_a_socket_has_succeeded_unless_it_was_saved),
         TEST(a_silent_keeper_holds_no_start_for_ever),
         TEST(invalid_datagrams_are_counted),
         TEST(a_missed_watchdog_kills),

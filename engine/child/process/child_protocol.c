@@ -565,6 +565,14 @@ bool ph_child_protocol_missed_save(struct ph_child_protocol *protocol)
     return protocol->unread || has_more(protocol);
 }
 
+bool ph_child_protocol_was_at_work(struct ph_child_protocol *protocol)
+{
+    if (protocol->state == PH_CHILD_PROTOCOL_SAVE_ASKED)
+        return ph_child_protocol_missed_save(protocol);
+    return protocol->state >= PH_CHILD_PROTOCOL_WORKS &&
+           protocol->state < PH_CHILD_PROTOCOL_SAVE_ASKED;
+}
+
 /* Only once, because reading that very message may be what ends the program. */
 static bool may_repeat(struct ph_child_protocol *protocol)
 {

@@ -124,6 +124,8 @@ void ph_child_protocol_merge(struct ph_child_protocol *, const void *state, size
 void ph_child_protocol_hear_out(struct ph_child_protocol *);
 /* The program has ended: was a save requested that it has not read? */
 bool ph_child_protocol_missed_save(struct ph_child_protocol *);
+/* The program has ended: did it have the active role, and no request that it should end? */
+bool ph_child_protocol_was_at_work(struct ph_child_protocol *);
 /* Closes the connection. An open message is returned if the program has not read it, and
  * otherwise failed. NULL: there is none to return. `saved` stays. */
 struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *);

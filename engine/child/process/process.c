@@ -307,10 +307,11 @@ static bool fails_to_load(const struct ph_process *process)
 }
 
 /* Is it a job that has succeeded before an order could reach it? It must not run again. A failure
- * may come from what ends the node, and a socket may have carried the order. */
-static bool has_finished(const struct ph_process *process, const struct ph_exit *exit)
+ * may come from what ends the node. The keeper knows nothing of an order on the socket. */
+static bool has_finished(struct ph_process *process, const struct ph_exit *exit)
 {
-    return exit->unasked && ph_spec_is_job(process->spec) && !process->speaks &&
+    return exit->unasked && ph_spec_is_job(process->spec) &&
+           (!process->speaks || ph_child_protocol_was_at_work(&process->protocol)) &&
            exit->how == PH_EXIT_CODE && ph_exit_is_normal(exit, process->spec);
 }
 
