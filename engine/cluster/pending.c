@@ -229,7 +229,7 @@ static void settle_stopped(struct ph_hub *hub, struct ph_pending *pending)
     if (is_early_stop(pending))
         ph_cluster_want_since(hub, pending->entry, NULL, pending->epoch);
     if (pending->spec && pending->lost_node)
-        ph_past_add(hub, PH_CHILD_STOPPED, pending->entry->id, pending->entry->id_length,
+        ph_past_add(hub, pending->past, pending->entry->id, pending->entry->id_length,
                     pending->spec, NULL);
     settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
 }

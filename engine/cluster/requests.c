@@ -165,6 +165,7 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     bool unseen = !entry->has_child && !placement, coming = ph_pending_arrives_unseen(hub, entry);
     uint16_t node = stopping_node(hub, entry, placement, coming);
     struct ph_spec *spec = wanted && node && !entry->has_child ? ph_spec_get(wanted) : NULL;
+    enum ph_child_past past = spec ? ph_past_after_stop(spec, entry->shown) : PH_CHILD_STOPPED;
     if (wanted && unseen && !coming) /* no other node would remember it */
         ph_past_add(hub, PH_CHILD_STOPPED, id, length, wanted, NULL);
     if (wanted)
@@ -179,6 +180,7 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
         struct ph_pending *pending = ph_pending_add(hub, entry, job, PH_EVENT_STOP, node);
         pending->epoch = placement ? ph_placement_epoch(placement) : 0;
         pending->spec = spec;
+        pending->past = (uint8_t)past;
     }
     if (here)
         ph_super_handle(hub, ph_entry_child(entry), &call);

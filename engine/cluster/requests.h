@@ -37,6 +37,7 @@ struct ph_pending {
     bool replaces;       /* start: the child had another spec */
     bool lost_session;   /* start: one has ended meanwhile, perhaps with the outcome in it */
     bool lost_node;      /* stop: `member` has left the view, so this node remembers the child */
+    uint8_t past;        /* stop: as what, an enum ph_child_past */
 };
 
 /* The entry's intent or placements have changed: completes the requests that waited for that. */

@@ -162,6 +162,26 @@ static void outdated_spec_is_forgotten(void **state)
 
 #define REMEMBERED_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* The job may have run to its end on the node that was lost first: `start all` must leave it out.
+ */
+static void failed_job_is_done_if_its_node_is_lost_in_its_stop(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    struct ph_op *start = fake_start(fc_hub(c, 0), "job", "restart=temporary not_on=n1");
+    assert_int_equal(fc_wait(c, start, 2000), 0);
+    fc_settle(c);
+    unsigned first = (unsigned)fc_where(c, "job"), second = 3 - first;
+    c->nodes[second]->fails = "job";
+    fc_kill(c, first, true);
+    fc_run(c, 10000);
+    fake_assert_state(fc_hub(c, second), "job", PH_STATE_FAILED);
+    fc_kill(c, second, true);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "job"), 10000), 0);
+    assert_int_equal(past_state(c, "job"), PH_CHILD_DONE);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +189,7 @@ int main(void)
         REMEMBERED_TEST(disk_keeps_no_more_than_the_node),
         REMEMBERED_TEST(any_of_them_can_be_forgotten),
         REMEMBERED_TEST(former_spec_outlives_a_rollback),
+        cmocka_unit_test(failed_job_is_done_if_its_node_is_lost_in_its_stop),
         cmocka_unit_test(outdated_spec_is_forgotten),
         cmocka_unit_test(node_that_remembers_nothing_answers),
     };
