@@ -23,6 +23,8 @@
  *
  * prochub-keeper holds the same lease, and kills the OS processes even if this node hangs.
  */
+#include "engine/cluster/fence.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -101,7 +103,7 @@ static uint64_t lease_of(const struct ph_hub *hub, uint64_t held_ms)
 
 static void fire_partition(struct ph_hub *hub, enum ph_hook hook)
 {
-    if (!ph_hooks_wanted(hub, hook))
+    if (hub->hooks.awaited || !ph_hooks_wanted(hub, hook))
         return;
     struct ph_text fields = PH_TEXT_INIT;
     unsigned reached = 1; /* the lease may end before silent members are out of the view */
@@ -112,6 +114,14 @@ static void fire_partition(struct ph_hub *hub, enum ph_hook hook)
                    (unsigned long long)ph_quorum_needed(hub), reached);
     ph_hooks_fire(hub, hook, ph_text_str(&fields));
     ph_text_fini(&fields);
+}
+
+void ph_cluster_on_prepared(struct ph_hub *hub, struct ph_event *event)
+{
+    (void)event;
+    hub->hooks.awaited = false;
+    if (hub->fenced)
+        fire_partition(hub, PH_HOOK_PARTITIONED);
 }
 
 /* The view event that may be queued would wait for the lock of the fence, so it is forgotten and

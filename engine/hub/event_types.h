@@ -30,6 +30,7 @@
     X(PH_EVENT_WORK_DONE, "work_done", PH_PRIORITY_SYSTEM)           \
     X(PH_EVENT_INSPECT, "inspect", PH_PRIORITY_SYSTEM)               \
     X(PH_EVENT_JUDGE, "judge", PH_PRIORITY_SYSTEM)                   \
+    X(PH_EVENT_PREPARED, "prepared", PH_PRIORITY_SYSTEM)             \
     X(PH_EVENT_OUTDATED, "outdated", PH_PRIORITY_SYSTEM)             \
     X(PH_EVENT_RELEASED, "released", PH_PRIORITY_SYSTEM)             \
     X(PH_EVENT_TICK, "tick", PH_PRIORITY_SYSTEM)                     \

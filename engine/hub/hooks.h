@@ -102,6 +102,7 @@ struct ph_hooks {
     uint64_t busy;                 /* calls that have not ended, of all handlers */
     struct ph_hub_timer end;       /* limit of the time that a hub waits for calls at its end */
     struct ph_hub_timer release;   /* when stopping children leave the lines of alter handlers */
+    bool awaited;                  /* those that the hub begins with are still being added */
     bool over;                     /* no handler is called any more */
     /* Called when the alter handlers have ended for a child. The spec is moved; NULL: it is
      * unchanged. */

@@ -442,13 +442,16 @@ static int create_hub(struct ph_node *node, const struct ph_new_hub *wanted,
     int rc = create_host(node, wanted->name, options, host, error);
     if (rc)
         return rc;
+    (*host)->hub.hooks.awaited = wanted->prepare != NULL;
     rc = ph_host_read_journal(*host, error);
     if (rc) {
         ph_host_put(*host);
         return rc;
     }
-    if (wanted->prepare)
+    if (wanted->prepare) {
         wanted->prepare(wanted->arg, &(*host)->hub);
+        ph_host_post_system(*host, ph_event_create(PH_EVENT_PREPARED));
+    }
     ph_host_end_journal(*host);
     pthread_mutex_lock(&node->lock);
     list_locked(node, *host);

@@ -151,6 +151,15 @@ printf '%s\n' 'wait nodes = 2' "hook add post_cluster_join exec=$DIR/joined" >"$
 node n2 -c "$DIR/conf2" --listen 'tcp://127.0.0.1:*' --join "$seed"
 eventually grep -q '"member":"n1"' "$DIR/joins"
 
+# A node that begins without a quorum is partitioned before it has read a line. Its handler is told.
+program alarm "cat >>$DIR/alarms"
+printf '%s\n' 'hub create default partition=majority majority.initial_size=3' \
+    "hook add partitioned exec=$DIR/alarm" >"$DIR/alone"
+node alone -c "$DIR/alone" --listen 'tcp://127.0.0.1:*'
+eventually grep -qs '"needed":2' "$DIR/alarms"
+end_node "$LAST"
+expect 1 grep -c . "$DIR/alarms"
+
 # Tags and metadata stay with a child that moves to other handlers, unless these change them.
 on n1 'wait nodes = 2 and settled = true' 'drain n2' "hook add child_data_alter exec=$DIR/old id=alter" \
     'start m-[1..3] module=counter tags=asked meta.by=asked' 'undrain n2' 'wait settled = true' 'migrate m-* to n1' >/dev/null ||
