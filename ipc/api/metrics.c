@@ -84,7 +84,13 @@ struct scrape {
     struct ph_text samples[FAMILIES];
     struct ph_links *links;
     struct ph_meta scope; /* the first label of the next samples, if it has a key */
-    uint64_t deadline_ms;
+    /* All hubs are asked before one is waited for, so that each has the whole time. */
+    struct question {
+        char hub[PH_NAME_MAX + 1];
+        struct ph_op *op;
+        bool posted;
+    } questions[PH_HUBS_MAX];
+    size_t asked;
 };
 
 /* ---- Samples -------------------------------------------------------------------------------- */
@@ -221,11 +227,17 @@ static void put_inside(struct scrape *scrape, const struct inside *inside)
 
 static void ask_hub(struct scrape *scrape, struct ph_hub *hub)
 {
-    uint64_t now_ms = ph_now_ms();
-    uint64_t left_ms = now_ms < scrape->deadline_ms ? scrape->deadline_ms - now_ms : 0;
-    struct ph_op *op;
-    bool up = ph_hub_inspect(hub, copy_inside, &op) == 0 && ph_op_wait(op, left_ms, NULL) == 0 &&
-              ph_op_result(op)->code == 0;
+    struct question *question = &scrape->questions[scrape->asked++];
+    snprintf(question->hub, sizeof question->hub, "%s", ph_hub_name(hub));
+    question->posted = ph_hub_inspect(hub, copy_inside, &question->op) == 0;
+}
+
+static void put_answer(struct scrape *scrape, const struct question *question, uint64_t deadline_ms)
+{
+    uint64_t now_ms = ph_now_ms(), left_ms = now_ms < deadline_ms ? deadline_ms - now_ms : 0;
+    struct ph_op *op = question->op;
+    bool up = question->posted && ph_op_wait(op, left_ms, NULL) == 0 && ph_op_result(op)->code == 0;
+    scrape->scope = (struct ph_meta){"hub", question->hub};
     put(scrape, HUB_UP, up);
     if (up)
         put_inside(scrape, (const void *)ph_op_result(op)->reply);
@@ -342,9 +354,12 @@ static const char *type_of(enum family family)
 
 void ph_metrics_write(struct ph_node *node, struct ph_links *links, struct ph_text *out)
 {
-    struct scrape scrape = {.links = links, .deadline_ms = ph_now_ms() + PH_METRICS_WAIT_MS};
+    struct scrape scrape = {.links = links};
     put_node(&scrape, node);
     ph_node_each_hub(node, put_hub, &scrape);
+    uint64_t deadline_ms = ph_now_ms() + PH_METRICS_WAIT_MS;
+    for (size_t i = 0; i < scrape.asked; i++)
+        put_answer(&scrape, &scrape.questions[i], deadline_ms);
     for (enum family family = 0; family < FAMILIES; family++) {
         const char *name = families[family].name;
         if (scrape.samples[family].length)
