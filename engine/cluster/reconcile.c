@@ -73,10 +73,9 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
         return;
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
-    if (entry->ran)
-        hub->cluster->takeovers++;
     struct ph_text state = PH_TEXT_INIT;
     struct ph_launch launch = {.state = &state, .cause = ph_origin_record(hub, entry)};
+    hub->cluster->takeovers += entry->ran || launch.cause; /* a job may have been seen only idle */
     if (!ph_stream_is_warm(entry) && ph_retention_take(hub, entry, &state, &launch.claim))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);

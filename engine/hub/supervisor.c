@@ -27,9 +27,22 @@ static void active_fence(struct ph_hub *hub, struct ph_child *child, struct ph_s
     ph_super_set_deadline(hub, child, PH_KILL_WAIT_MS);
 }
 
+static void record_stop(struct ph_hub *hub, const struct ph_child *child, const char *how)
+{
+    if (ph_child_is_replica(child))
+        ph_hub_record_text(hub, "replica_stopped", child->id, child->cause, how);
+    else if (!child->supervision || !child->supervision->standby) /* operators know no standby */
+        ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
+}
+
+/* A child that only waits to be placed has not begun, so its way to another node is no news. */
 static void idle_fence(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    (void)call;
+    child->cause = call->cause;
+    if (hub->fenced)
+        record_stop(hub, child, "");
+    else if (ph_child_state(child) == PH_STATE_FAILED)
+        record_stop(hub, child, "it was given up here, and another node tries it");
     ph_super_lose_place(hub, child);
 }
 
@@ -40,7 +53,7 @@ static void moving_fence(struct ph_hub *hub, struct ph_child *child, struct ph_s
     if (ph_moving_is_saving(child))
         active_fence(hub, child, call);
     else if (hub->stopping)
-        idle_fence(hub, child, call);
+        ph_super_lose_place(hub, child);
     else /* the fence also stops those that it needs */
         ph_super_record_of(child)->waits_again = true;
 }
@@ -398,15 +411,12 @@ static void moving_anew(struct ph_hub *hub, struct ph_child *child, struct ph_su
 
 static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
 {
+    record_stop(hub, child, how);
     if (ph_child_is_replica(child)) {
-        ph_hub_record_text(hub, "replica_stopped", child->id, child->cause, how);
         ph_super_retire(hub, child);
         return;
     }
     enum ph_child_past past = ph_past_after_stop(ph_child_spec_rcu(child), ph_child_state(child));
-    /* Not for a standby instance, of which operators do not know. */
-    if (!child->supervision || !child->supervision->standby)
-        ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
     if (!hub->cluster) /* there the node that writes the stop does it */
         ph_after_ended(hub, child->id, child->id_length, false);
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);

@@ -49,6 +49,21 @@ static void drain_keeps_a_child_that_failed_only_elsewhere(void **state)
     fc_destroy(c);
 }
 
+/* Nothing else would tell why a child that was given up runs again. */
+static void drain_says_why_a_failed_child_goes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "max_restarts=0"), 1000), 0);
+    unsigned node = (unsigned)fc_where(c, "p");
+    fc_crash(c, node, "p");
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, node ? "n2" : "n1", true), 20000), 0);
+    const struct fake_record *record = fake_last(fc_hub(c, node), "child_stopped", "p");
+    assert_true(record && strstr(record->text, "given up"));
+    fc_destroy(c);
+}
+
 /* Without them the next crash of its node would lose the state. */
 static void replicas_return_after_an_outage_on_all_nodes(void **state)
 {
@@ -341,6 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(drain_works_after_an_outage_on_all_nodes),
         cmocka_unit_test(drain_keeps_a_child_that_failed_only_elsewhere),
+        cmocka_unit_test(drain_says_why_a_failed_child_goes),
         cmocka_unit_test(replicas_return_after_an_outage_on_all_nodes),
         cmocka_unit_test(replicated_child_that_keeps_crashing_does_not_circle),
         cmocka_unit_test(node_ends_at_once_although_all_others_gave_up),

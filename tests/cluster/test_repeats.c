@@ -67,6 +67,36 @@ static void assert_waits_until(struct fake_cluster *c, uint64_t ms)
     assert_int_equal(c->doubled, 0);
 }
 
+/* The node that takes it over has joined after its run, and has never seen it running. */
+static void takeover_of_a_waiting_job_is_counted(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", "every=1h"), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "job", "n1"), 2000), 0);
+    end_run(c);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    fc_kill(c, 0, false);
+    fc_run(c, MINUTE);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "child_taken_over"), 1);
+    assert_int_equal(fc_hub(c, 1)->hub.cluster->takeovers, 1);
+    fc_destroy(c);
+}
+
+static void waiting_job_that_is_fenced_has_its_event(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    unsigned node = (unsigned)start_job(c, 0);
+    end_run(c);
+    fc_split(c, 1U << node);
+    fc_run(c, MINUTE);
+    assert_non_null(fake_last(fc_hub(c, node), "child_stopped", "job"));
+    fc_destroy(c);
+}
+
 /* When the node of a waiting job dies or is left, the next one runs it at the same time. */
 static void next_node_keeps_the_time(void **state)
 {
@@ -432,6 +462,8 @@ static void run_after_a_missed_stop_delays_no_new_job(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(takeover_of_a_waiting_job_is_counted),
+        cmocka_unit_test(waiting_job_that_is_fenced_has_its_event),
         REPEATS_TEST(next_node_keeps_the_time),
         REPEATS_TEST(suspended_node_repeats_no_run),
         REPEATS_TEST(suspended_node_doubles_no_run),
