@@ -237,6 +237,8 @@ void ph_cluster_on_name_taken(struct ph_hub *hub, struct ph_event *event)
     (void)event;
     if (!hub->cluster)
         return;
+    if (!hub->cluster->taken_ms)
+        ph_cluster_meet_later(hub);
     hub->cluster->taken_ms = hub->now_ms;
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }

@@ -34,6 +34,7 @@ void ph_cluster_ask_again(struct ph_cluster *);
 
 void ph_cluster_review_meeting(struct ph_hub *);
 void ph_cluster_meet_again(struct ph_hub *); /* it joins after a `leave` */
+void ph_cluster_meet_later(struct ph_hub *); /* it is refused for its name, for the first time */
 void ph_cluster_meet_heirs(struct ph_hub *); /* its journal was emptied: see heirs.h */
 
 /* ---- fence.c --------------------------------------------------------------------------------- */

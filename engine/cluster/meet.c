@@ -78,6 +78,14 @@ void ph_cluster_meet_again(struct ph_hub *hub)
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }
 
+/* The others may hold the name for this node's former life at another address, and do answer. */
+void ph_cluster_meet_later(struct ph_hub *hub)
+{
+    uint64_t until_ms = hub->now_ms + PH_NAME_TAKEN_MS;
+    if (!hub->cluster->met && hub->cluster->meets_until_ms < until_ms)
+        hub->cluster->meets_until_ms = until_ms;
+}
+
 void ph_cluster_meet_heirs(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;

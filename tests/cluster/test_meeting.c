@@ -47,6 +47,22 @@ static void same_start_changes_nothing(void **state)
     }
 }
 
+/* The others hold its name for a while if it returns at another address. A real twin, which is
+ * refused for ever, begins alone in the end. */
+static void node_that_is_refused_for_its_name_waits_longer(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_begin(c, 2, "");
+    (void)fake_start(fc_hub(c, 2), "a", "");
+    for (unsigned ms = 0; ms < PH_NAME_TAKEN_MS; ms += 1000) {
+        assert_int_equal(fc_local(c, 2), 0);
+        fc_post_event(&fc_hub(c, 2)->hub, ph_event_create(PH_EVENT_NAME_TAKEN));
+        fc_run(c, 1000);
+    }
+    fc_run(c, 1000);
+    assert_int_equal(fc_local(c, 2), 1);
+}
+
 /* What was stopped while the node was away stays stopped, and its stop is no start's to undo. */
 static void stop_goes_before_what_waited(void **state)
 {
@@ -420,6 +436,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         MEETING_TEST(same_start_changes_nothing),
+        MEETING_TEST(node_that_is_refused_for_its_name_waits_longer),
         MEETING_TEST(stop_goes_before_what_waited),
         MEETING_TEST(configuration_undoes_nothing),
         MEETING_TEST(node_that_meets_nobody_begins),
