@@ -152,7 +152,7 @@ static const struct {
       "nodes to link to; tried for ever, in any order of starting; repeatable", 0},
      NULL},
     {{"advertise", "ENDPOINT", "where others reach this node, if not where it listens", 0}, NULL},
-    {{"beacon", "ADDR:PORT", "find nodes of the cluster by UDP datagrams to there", 0}, NULL},
+    {{"beacon", "ADDR:PORT", "find nodes of the cluster by UDP multicast or broadcast", 0}, NULL},
     {{"cluster", "NAME", "nodes of another cluster are refused (default)", 0}, NULL},
     {{"label", "KEY[=VALUE]", "what on=, not_on= and spread= of children ask for; repeatable", 0},
      NULL},
