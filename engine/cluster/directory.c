@@ -344,7 +344,8 @@ static void note_change(struct ph_entry *entry, const struct ph_spec *wanted, ui
         ph_entry_edit(entry)->anew = edit && earliest < clock ? earliest : clock;
         ph_entry_edit(entry)->replaced = origin;
     }
-    bool goes_on = edit && !replaces && !ph_spec_equal(wanted, before);
+    bool goes_on = wanted && !replaces &&
+                   (ph_spec_equal(wanted, before) ? ph_spec_adopts(wanted, before) : edit);
     if (!goes_on && rare->edited_from)
         ph_entry_edit(entry)->edited_from = 0;
     else if (goes_on && !rare->edited_from && (rare->stream || ph_entry_more(entry)->retained))

@@ -11,6 +11,7 @@
 #include "engine/cluster/inside.h"
 #include "engine/cluster/replicas.h"
 #include "engine/hub/role.h"
+#include "engine/spec/replaced.h"
 #include "engine/spec/spec.h"
 
 uint16_t ph_cluster_owner(const struct ph_cluster *cluster, const struct ph_entry *entry)
@@ -161,7 +162,7 @@ bool ph_cluster_has_other_spec(const struct ph_entry *entry)
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(entry);
     struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
-    return asked != wanted && !ph_spec_equal(asked, wanted);
+    return asked != wanted && (!ph_spec_equal(asked, wanted) || ph_spec_adopts(wanted, asked));
 }
 
 bool ph_cluster_is_to_be_replaced(const struct ph_entry *entry)

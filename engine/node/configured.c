@@ -39,6 +39,7 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
         hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
     bool stops = child && ph_child_state(child) == PH_STATE_STOPPING;
     bool same = holds && !stops && ph_spec_equal(holds, line);
+    same = same && !(ph_spec_adopts(line, holds) && ph_line_runs(hub, id, length));
     ph_rcu_exit();
     return same;
 }
@@ -115,8 +116,11 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
         return PH_LINE_SAME; /* its child was handed over */
     if (!holds)
         return had_ended && ph_heirs_were_missed(hub) ? PH_LINE_ENDED : PH_LINE_START;
-    if (ph_spec_equal(holds, line))
-        return PH_LINE_SAME;
+    if (ph_spec_equal(holds, line)) {
+        bool adopts = runs && ph_spec_adopts(line, holds);
+        return adopts && (options->force || applied != ph_spec_hash(line)) ? PH_LINE_UPDATE
+                                                                           : PH_LINE_SAME;
+    }
     enum ph_line judged = judge_other(holds, line, options);
     bool gets_schedule = !runs && ph_spec_runs_once(holds) && line->every;
     if (judged == PH_LINE_UPDATE && !gets_schedule)

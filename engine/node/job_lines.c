@@ -20,12 +20,15 @@ static struct ph_spec *make_successor(struct ph_job *job, struct ph_spec *holds,
     return job->successor;
 }
 
-/* The spec that replaces the current one. Children that shared a spec share the new one, too. */
+/* The spec that replaces the current one. Children that shared a spec share the new one, too. A
+ * line that adopts an equal child may have replaced nothing, and then has no room for the mark. */
 static struct ph_spec *successor(struct ph_job *job, struct ph_spec *holds, bool edit)
 {
-    if (job->replaced != holds || ph_spec_is_edit(job->successor) != edit) {
+    if (job->replaced != holds ||
+        (job->successor->replaced && ph_spec_is_edit(job->successor) != edit)) {
         ph_spec_note_replaced(make_successor(job, holds, job->spec), holds);
-        ph_spec_mark_edit(job->successor, edit);
+        if (job->successor->replaced)
+            ph_spec_mark_edit(job->successor, edit);
     }
     return job->successor;
 }
@@ -94,7 +97,8 @@ struct ph_spec *ph_job_successor(const struct ph_hub *hub, struct ph_job *job, c
     const struct ph_ended_line ended = ph_job_ended_line(hub, id, length);
     if (ended.runs)
         return successor_of_ended(job, latest_of(&ended.lineage, holds), edit);
-    return holds && !ph_spec_equal(holds, job->spec) ? successor(job, holds, edit) : job->spec;
+    return holds && (edit || !ph_spec_equal(holds, job->spec)) ? successor(job, holds, edit)
+                                                               : job->spec;
 }
 
 struct ph_spec *ph_job_without_mark(struct ph_job *job, struct ph_spec *holds)

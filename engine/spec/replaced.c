@@ -121,3 +121,8 @@ bool ph_spec_is_ad_hoc(const struct ph_spec *spec)
 {
     return spec->replaced && strstr(spec->replaced, AD_HOC_MARK);
 }
+
+bool ph_spec_adopts(const struct ph_spec *next, const struct ph_spec *before)
+{
+    return next && before && next->configured && !before->configured;
+}

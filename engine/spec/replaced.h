@@ -44,4 +44,8 @@ bool ph_spec_is_edit(const struct ph_spec *);
 void ph_spec_mark_ad_hoc(struct ph_spec *);
 bool ph_spec_is_ad_hoc(const struct ph_spec *);
 
+/* Is the next spec a line, and the one before that of a command? Then the child gets the defaults
+ * of a configuration, although the two may be equal. */
+bool ph_spec_adopts(const struct ph_spec *next, const struct ph_spec *before);
+
 #endif

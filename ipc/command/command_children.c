@@ -101,6 +101,7 @@ static bool waits_for_quorum(struct ph_session *session, struct ph_hub *hub, str
 static int configure_line(struct ph_session *session, struct ph_ids *ids, struct ph_spec *spec,
                           bool by_difference)
 {
+    spec->configured = true;
     if (session->place.looks)
         return ph_configuration_see(session->place.lines, session, ids,
                                     by_difference ? spec : NULL);

@@ -615,7 +615,6 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     uint64_t hash = ph_spec_hash(spec), applied = 0;
     struct ph_ids group = {0};
     size_t cursor = 0, length;
-    spec->configured = true;
     int rc = start_stopped(configuration, session, ids, spec), twice = 0;
     while ((id = ph_ids_next(ids, &cursor, &length))) {
         struct ph_named_line *line = find(configuration, hub, id);

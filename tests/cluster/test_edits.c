@@ -125,6 +125,30 @@ static void streamed_state_outlasts_an_edit(void **state)
     fc_destroy(c);
 }
 
+/* A command has started the child, and then the same words became a line. */
+static void line_adopts_an_equal_child(void **state)
+{
+    (void)state;
+    for (unsigned node = 0; node < 2; node++) {
+        struct fake_cluster *c = fc_create_settled(
+            2, "redundancy=replica replica.model=active_passive replica.stream=1s");
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "y", "args=1"), 2000), 0);
+        fc_run(c, 2000);
+        uint64_t starts = fc_starts(c);
+        c->nodes[0]->save_fails = "too large";
+        apply(c, node, LINE("args=1"));
+        apply(c, 1 - node, LINE("args=1"));
+        assert_true(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "y"))->configured);
+        assert_int_equal(fake_count_records(fc_hub(c, 1 - node), "child_updated"), 0);
+        assert_int_equal(fc_starts(c), starts);
+        fc_run(c, 2000);
+        fc_kill(c, 0, false);
+        fc_settle(c);
+        assert_born_on_first(c);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +157,7 @@ int main(void)
         cmocka_unit_test(start_of_an_edited_child_is_no_edit),
         cmocka_unit_test(retained_state_outlasts_only_edits),
         cmocka_unit_test(streamed_state_outlasts_an_edit),
+        cmocka_unit_test(line_adopts_an_equal_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

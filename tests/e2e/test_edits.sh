@@ -18,6 +18,7 @@ start hung alive=0 check='exec:test -e $DIR/well' check.every=100ms check.failur
 start fine alive=0 check='exec:test -e $DIR/other' check.every=20ms check.failures=1 -- sleep 1000
 start talks alive=0 log=$DIR/first -- sh -c 'while sleep 0.05; do echo line; done'
 END
+umask 027
 node n -c "$conf"
 expect_code 0 attach 'wait running = 3'
 
@@ -26,6 +27,18 @@ rm "$DIR/well"
 eventually has_failed hung 1
 edit s/check.failures=999/check.failures=3/
 expect_code 0 attach 'wait child hung state = starting'
+
+# A child that was tried by hand and then written down runs on, with the defaults of a configuration.
+tried="start tried -- sh -c 'grep Umask /proc/self/status >>$DIR/masks; exec sleep 1000'"
+expect_code 0 attach "$tried"
+eventually grep -qs 0022 "$DIR/masks"
+echo "$tried" >>"$conf"
+expect_code 0 attach reload
+has 'changed' "$DIR/out"
+expect '' attach diff
+expect 0022 cut -f2 "$DIR/masks"
+expect_code 0 attach 'restart tried'
+eventually grep -q 0027 "$DIR/masks"
 
 # A new check that is wrong ends no healthy program.
 edit "s|$DIR/other|$DIR/typo|"
