@@ -171,6 +171,21 @@ bool ph_exit_is_normal(const struct ph_exit *exit, const struct ph_spec *spec)
     return ph_spec_exit_is_ok(spec, by_signal, exit ? exit->value : 0);
 }
 
+static const char allowed[] = " (allowed by exit_ok=)";
+
+void ph_exit_note_allowed(const struct ph_exit *exit, const struct ph_spec *spec,
+                          struct ph_text *out)
+{
+    if (exit && exit->value && !exit->lease_over && ph_exit_is_normal(exit, spec))
+        ph_text_put(out, allowed);
+}
+
+bool ph_exit_text_is_allowed(const char *text)
+{
+    size_t length = strlen(text), suffix = sizeof allowed - 1;
+    return length > suffix && strcmp(text + length - suffix, allowed) == 0;
+}
+
 void ph_exit_reason(const struct ph_exit *exit, bool gave_up, struct ph_text *out)
 {
     if (exit->next_ms) {

@@ -326,6 +326,17 @@ static void restart_after_lease(struct ph_hub *hub, struct ph_child *child, stru
     ph_super_set_deadline(hub, child, PAUSE_MS);
 }
 
+static uint64_t record_exit(struct ph_hub *hub, const struct ph_child *child,
+                            const struct ph_exit *exit)
+{
+    struct ph_text how = PH_TEXT_INIT;
+    ph_exit_describe(exit, &how);
+    ph_exit_note_allowed(exit, ph_child_spec_rcu(child), &how);
+    uint64_t seq = ph_hub_record_text(hub, "child_exited", child->id, child->cause, how.data);
+    ph_text_fini(&how);
+    return seq;
+}
+
 /* An instance has ended by itself. Without a quorum the child is removed; if another node may run
  * it, that node gets it; then the restart policy decides. */
 void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
@@ -334,8 +345,7 @@ void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_ex
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     struct ph_text why = PH_TEXT_INIT;
     ph_exit_describe(exit, &why);
-    uint64_t seq =
-        ph_hub_record(hub, "child_exited", child->id, child->cause, "%s", ph_text_str(&why));
+    uint64_t seq = record_exit(hub, child, exit);
     if (hub->fenced) {
         ph_text_fini(&why);
         ph_free(exit);

@@ -28,10 +28,13 @@ node n1 --listen 'tcp://127.0.0.1:*'
 n1=$LAST
 seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
 attach 'start bad max_restarts=30 backoff=1ms backoff_max=1ms -- sh -c "exit 7"' >/dev/null
+attach "start good wait=exit exit_ok=3 -- sh -c 'exit 3'" >/dev/null
 attach 'start web -- sleep 1000' 'restart web' >/dev/null
 eventually grep -qE "^$TIME error bad was given up: " "$DIR/n1.log"
 has "^$TIME warning bad ended by itself: exited with code 7\$" "$DIR/n1.log"
 has "^$TIME notice web was restarted: instance 2\$" "$DIR/n1.log"
+! grep -q ' good ' "$DIR/n1.log" || fail "an end that exit_ok= allows is a warning"
+expect '' attach 'timeline where trouble and id = good'
 # All 31 crashes are counted, in a line for each five seconds that they took.
 crashes()
 {

@@ -12,6 +12,7 @@
 #include "engine/base/base.h"
 #include "engine/base/checksum.h"
 #include "engine/base/limits.h"
+#include "engine/child/kind.h"
 #include "tui/program/output.h"
 
 enum {
@@ -316,7 +317,7 @@ static const struct row *row_of(const struct ph_node_log *log, const struct ph_r
         return NULL;
     const struct row *row = bsearch(record->type, rows, PH_COUNT_OF(rows), sizeof *rows, compare);
     if (row && strcmp(row->type, job_done.type) == 0 &&
-        strcmp(record->text, "exited with code 0") == 0)
+        (strcmp(record->text, "exited with code 0") == 0 || ph_exit_text_is_allowed(record->text)))
         row = &job_done;
     return row && row->level <= log->level && (log->full || row->plain || row->always) ? row : NULL;
 }
