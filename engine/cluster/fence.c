@@ -103,7 +103,7 @@ static uint64_t lease_of(const struct ph_hub *hub, uint64_t held_ms)
 
 static void fire_partition(struct ph_hub *hub, enum ph_hook hook)
 {
-    if (hub->hooks.awaited || !ph_hooks_wanted(hub, hook))
+    if (!ph_hooks_wanted(hub, hook))
         return;
     struct ph_text fields = PH_TEXT_INIT;
     unsigned reached = 1; /* the lease may end before silent members are out of the view */
@@ -116,12 +116,27 @@ static void fire_partition(struct ph_hub *hub, enum ph_hook hook)
     ph_text_fini(&fields);
 }
 
+/* Every node of a hub with a quorum begins fenced. That is an alarm only if it outlasts the wait
+ * for the others. */
+static void tell_fence(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (!hub->fenced || cluster->fences_told == cluster->fences || hub->hooks.awaited)
+        return;
+    if (!(hub->was_whole && cluster->met) && hub->now_ms < cluster->meets_until_ms) {
+        ph_cluster_look_again(cluster, cluster->meets_until_ms);
+        return;
+    }
+    cluster->fences_told = cluster->fences;
+    fire_partition(hub, PH_HOOK_PARTITIONED);
+}
+
 void ph_cluster_on_prepared(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
     hub->hooks.awaited = false;
-    if (hub->fenced)
-        fire_partition(hub, PH_HOOK_PARTITIONED);
+    if (hub->cluster)
+        tell_fence(hub);
 }
 
 /* The view event that may be queued would wait for the lock of the fence, so it is forgotten and
@@ -144,7 +159,6 @@ static void fence(struct ph_hub *hub, const char *why)
         cluster->fence_token = lock->token;
     ph_view_forget_queued(cluster);
     ph_hub_report_level(hub, before, 0);
-    fire_partition(hub, PH_HOOK_PARTITIONED);
     cluster->killing = hub->snapshot.children > 0;
     ph_cluster_scan(hub); /* this stops all children */
     ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
@@ -218,6 +232,16 @@ static bool has_met_others(const struct ph_cluster *cluster)
     return false;
 }
 
+/* A node that has just started is linked a moment before it is in a view. */
+static bool is_being_admitted(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count && !cluster->met; slot++)
+        if (ph_member_is_reached(cluster, cluster->members[slot], hub->now_ms))
+            return true;
+    return false;
+}
+
 /* Has another node taken the name of this one? The other nodes refuse this node then, and run the
  * children that belong to the name there. A former member that is alone for this reason must not
  * take itself for a side of a partition. */
@@ -226,7 +250,7 @@ static bool name_is_taken(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     uint64_t until_ms = cluster->taken_ms + PH_NAME_TAKEN_MS;
     if (!cluster->taken_ms || cluster->in_view > 1 || hub->now_ms >= until_ms ||
-        !has_met_others(cluster))
+        !has_met_others(cluster) || is_being_admitted(hub))
         return false;
     ph_cluster_look_again(cluster, until_ms);
     return true;
@@ -301,6 +325,7 @@ void ph_cluster_review_fence(struct ph_hub *hub)
         fence(hub, why);
     else if (!why && hub->fenced && !cluster->killing)
         unfence(hub);
+    tell_fence(hub);
     yield_in_time(hub);
     hub->was_whole |= hub->stepping && !hub->fenced && !cluster->journal.restoring;
     lease_ms = hub->fenced ? 0 : lease_ms;

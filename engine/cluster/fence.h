@@ -6,7 +6,7 @@ struct ph_event;
 struct ph_hub;
 
 void ph_cluster_on_name_taken(struct ph_hub *, struct ph_event *);
-/* The hub has the handlers that it begins with. They are told if it is fenced already. */
+/* The hub has the handlers that it begins with. So they can be told that it is fenced. */
 void ph_cluster_on_prepared(struct ph_hub *, struct ph_event *);
 
 #endif

@@ -207,6 +207,27 @@ static void partition_tells_how_many_nodes_answer(void **state)
     expect(0, "partitioned \"nodes\":2,\"needed\":2,\"reached\":1\n");
 }
 
+/* It begins fenced at each start, which is no alarm if it finds its quorum in time. */
+static void partition_of_a_starting_node_is_told_after_its_wait(void **state)
+{
+    (void)state;
+    for (unsigned finds = 0; finds < 2; finds++) {
+        const char *options = "partition=static static.size=2 static.startup_confirm=true";
+        struct fake_cluster *c = fc_create_settled(2, options);
+        c->expects = 1;
+        fc_begin(c, 2, options);
+        listen(c, 2, "partitioned");
+        fc_run(c, 1000);
+        assert_true(fc_hub(c, 2)->hub.fenced);
+        expect(2, "%s", "");
+        if (finds)
+            fc_link_all(c);
+        fc_run(c, 20000);
+        expect(2, "%s", finds ? "" : "partitioned \"nodes\":1,\"needed\":2,\"reached\":1\n");
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +236,7 @@ int main(void)
         TEST(move_and_takeover_are_told),
         TEST(hooks_of_a_replica_say_so),
         TEST(partition_tells_how_many_nodes_answer),
+        TEST(partition_of_a_starting_node_is_told_after_its_wait),
         TEST(failed_move_delivers_nothing),
         TEST(start_that_is_handed_on_is_told),
         TEST(end_of_a_drain_is_told_where_it_was_asked),
