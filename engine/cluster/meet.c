@@ -82,8 +82,10 @@ void ph_cluster_meet_again(struct ph_hub *hub)
 void ph_cluster_meet_later(struct ph_hub *hub)
 {
     uint64_t until_ms = hub->now_ms + PH_NAME_TAKEN_MS;
-    if (!hub->cluster->met && hub->cluster->meets_until_ms < until_ms)
-        hub->cluster->meets_until_ms = until_ms;
+    if (hub->cluster->met || hub->cluster->meets_until_ms >= until_ms)
+        return;
+    hub->cluster->meets_until_ms = until_ms;
+    hub->cluster->meeting_told = false;
 }
 
 void ph_cluster_meet_heirs(struct ph_hub *hub)

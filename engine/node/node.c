@@ -254,6 +254,8 @@ void ph_node_peer_up(struct ph_node *node, const struct ph_peer *peer)
 
 void ph_node_name_taken(struct ph_node *node)
 {
+    if (!atomic_load_explicit(&node->refused_ms, memory_order_relaxed))
+        atomic_store_explicit(&node->refused_ms, ph_now_ms(), memory_order_relaxed);
     pthread_mutex_lock(&node->lock);
     for (struct ph_host *host = node->hubs; host; host = host->next)
         ph_host_post_system(host, ph_event_create(PH_EVENT_NAME_TAKEN));

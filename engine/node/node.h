@@ -32,6 +32,7 @@ struct ph_node {
     char name[PH_NAME_MAX + 1];
     uint64_t started_ms;
     _Atomic uint64_t joins_until_ms; /* of the wait after a `join`, for new hubs; relaxed */
+    _Atomic uint64_t refused_ms;     /* when it was first refused for its name, or 0; relaxed */
     struct ph_sched *sched;
     struct ph_timers *timers;
     struct ph_monitor *monitor;
