@@ -627,10 +627,20 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
     give_epoch(hub, child);
 }
 
+void ph_super_record_stop(struct ph_hub *hub, const struct ph_child *child, const char *how)
+{
+    if (ph_child_is_replica(child))
+        ph_hub_record_text(hub, "replica_stopped", child->id, child->cause, how);
+    else if (!child->supervision || !child->supervision->standby) /* operators know no standby */
+        ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
+}
+
 /* Removes a child because no child may run here. It runs again on its proper node, whatever its
  * restart policy says. */
 void ph_super_lose_place(struct ph_hub *hub, struct ph_child *child)
 {
+    if (hub->fenced)
+        ph_super_record_stop(hub, child, "");
     ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EREFUSED, "this node is partitioned");
     ph_super_retire(hub, child);
 }

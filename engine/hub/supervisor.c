@@ -27,22 +27,12 @@ static void active_fence(struct ph_hub *hub, struct ph_child *child, struct ph_s
     ph_super_set_deadline(hub, child, PH_KILL_WAIT_MS);
 }
 
-static void record_stop(struct ph_hub *hub, const struct ph_child *child, const char *how)
-{
-    if (ph_child_is_replica(child))
-        ph_hub_record_text(hub, "replica_stopped", child->id, child->cause, how);
-    else if (!child->supervision || !child->supervision->standby) /* operators know no standby */
-        ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
-}
-
 /* A child that only waits to be placed has not begun, so its way to another node is no news. */
 static void idle_fence(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     child->cause = call->cause;
-    if (hub->fenced)
-        record_stop(hub, child, "");
-    else if (ph_child_state(child) == PH_STATE_FAILED)
-        record_stop(hub, child, "it was given up here, and another node tries it");
+    if (!hub->fenced && ph_child_state(child) == PH_STATE_FAILED)
+        ph_super_record_stop(hub, child, "it was given up here, and this node is being emptied");
     ph_super_lose_place(hub, child);
 }
 
@@ -411,7 +401,7 @@ static void moving_anew(struct ph_hub *hub, struct ph_child *child, struct ph_su
 
 static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
 {
-    record_stop(hub, child, how);
+    ph_super_record_stop(hub, child, how);
     if (ph_child_is_replica(child)) {
         ph_super_retire(hub, child);
         return;

@@ -120,7 +120,8 @@ void ph_super_set_again(struct ph_child *, bool again);
 void ph_super_retire(struct ph_hub *, struct ph_child *);
 /* The same, and the child is remembered (past.h). */
 void ph_super_retire_as(struct ph_hub *, struct ph_child *, enum ph_child_past state);
-/* Removes a child because no child may run here, without a record in the history. */
+void ph_super_record_stop(struct ph_hub *, const struct ph_child *, const char *how);
+/* Removes a child because it may not run here. Only a fence is recorded in the history. */
 void ph_super_lose_place(struct ph_hub *, struct ph_child *);
 
 /* ---- restart.c ------------------------------------------------------------------------------- */

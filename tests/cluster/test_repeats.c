@@ -85,6 +85,21 @@ static void takeover_of_a_waiting_job_is_counted(void **state)
     fc_destroy(c);
 }
 
+/* The placements of a lost node stay, also of children that are stopped afterwards. */
+static void start_after_a_stop_is_no_takeover(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a-[1..30]");
+    fc_settle(c);
+    fc_kill(c, 2, false);
+    fc_run(c, MINUTE);
+    uint64_t taken = fc_hub(c, 1)->hub.cluster->takeovers;
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a-[1..30]"), 2000), 0);
+    fc_start(c, 0, "a-[1..30]");
+    assert_int_equal(fc_hub(c, 1)->hub.cluster->takeovers, taken);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "child_taken_over"), taken);
+}
+
 static void waiting_job_that_is_fenced_has_its_event(void **state)
 {
     (void)state;
@@ -93,7 +108,7 @@ static void waiting_job_that_is_fenced_has_its_event(void **state)
     end_run(c);
     fc_split(c, 1U << node);
     fc_run(c, MINUTE);
-    assert_non_null(fake_last(fc_hub(c, node), "child_stopped", "job"));
+    assert_int_equal(fake_count_records(fc_hub(c, node), "child_stopped"), 1);
     fc_destroy(c);
 }
 
@@ -464,6 +479,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(takeover_of_a_waiting_job_is_counted),
         cmocka_unit_test(waiting_job_that_is_fenced_has_its_event),
+        REPEATS_TEST(start_after_a_stop_is_no_takeover),
         REPEATS_TEST(next_node_keeps_the_time),
         REPEATS_TEST(suspended_node_repeats_no_run),
         REPEATS_TEST(suspended_node_doubles_no_run),
