@@ -5,6 +5,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/spread.h"
 #include "engine/hub/role.h"
+#include "engine/spec/replaced.h"
 #include "engine/spec/spec.h"
 
 static enum ph_role wanted_role(const struct ph_hub *hub)
@@ -113,7 +114,7 @@ static bool follows_spec(struct ph_hub *hub, struct ph_entry *entry, struct ph_c
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(entry);
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
-    if (has_wanted_spec(entry, child))
+    if (has_wanted_spec(entry, child) && !ph_spec_adopts(wanted, has))
         return true;
     if (ph_spec_replaces(wanted, has))
         return false;

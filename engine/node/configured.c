@@ -29,6 +29,23 @@ struct ph_spec *ph_latest_spec(const struct ph_hub *hub, const char *id, size_t 
     return next ? ph_spec_asked(next) : ph_known_spec(hub, id, length);
 }
 
+/* Not a job that runs once: it may have ended just now, and the new intent would run it again. */
+static bool adopts(const struct ph_spec *line, const struct ph_spec *holds)
+{
+    return ph_spec_adopts(line, holds) && !ph_spec_runs_once(line);
+}
+
+/* An adoption would overrule a stop or a replacement on the other side of a partition. */
+static bool has_all_news(const struct ph_hub *hub)
+{
+    for (uint16_t slot = 1; hub->cluster && slot < hub->cluster->count; slot++) {
+        enum ph_member_state state = hub->cluster->members[slot]->info.state;
+        if (state == PH_MEMBER_SUSPECT || state == PH_MEMBER_DOWN)
+            return false;
+    }
+    return !hub->fenced;
+}
+
 bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
                    const struct ph_spec *line)
 {
@@ -39,7 +56,7 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
         hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
     bool stops = child && ph_child_state(child) == PH_STATE_STOPPING;
     bool same = holds && !stops && ph_spec_equal(holds, line);
-    same = same && !(ph_spec_adopts(line, holds) && ph_line_runs(hub, id, length));
+    same = same && !(adopts(line, holds) && ph_line_runs(hub, id, length));
     ph_rcu_exit();
     return same;
 }
@@ -116,11 +133,8 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
         return PH_LINE_SAME; /* its child was handed over */
     if (!holds)
         return had_ended && ph_heirs_were_missed(hub) ? PH_LINE_ENDED : PH_LINE_START;
-    if (ph_spec_equal(holds, line)) {
-        bool adopts = runs && ph_spec_adopts(line, holds);
-        return adopts && (options->force || applied != ph_spec_hash(line)) ? PH_LINE_UPDATE
-                                                                           : PH_LINE_SAME;
-    }
+    if (ph_spec_equal(holds, line))
+        return runs && adopts(line, holds) && has_all_news(hub) ? PH_LINE_UPDATE : PH_LINE_SAME;
     enum ph_line judged = judge_other(holds, line, options);
     bool gets_schedule = !runs && ph_spec_runs_once(holds) && line->every;
     if (judged == PH_LINE_UPDATE && !gets_schedule)

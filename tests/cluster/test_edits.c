@@ -138,7 +138,8 @@ static void line_adopts_an_equal_child(void **state)
         c->nodes[0]->save_fails = "too large";
         apply(c, node, LINE("args=1"));
         apply(c, 1 - node, LINE("args=1"));
-        assert_true(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "y"))->configured);
+        for (unsigned at = 0; at < 2; at++) /* the primary and its replica */
+            assert_true(ph_child_spec_rcu(fake_child(fc_hub(c, at), "y"))->configured);
         assert_int_equal(fake_count_records(fc_hub(c, 1 - node), "child_updated"), 0);
         assert_int_equal(fc_starts(c), starts);
         fc_run(c, 2000);
@@ -147,6 +148,38 @@ static void line_adopts_an_equal_child(void **state)
         assert_born_on_first(c);
         fc_destroy(c);
     }
+}
+
+/* The words of the line change nothing, so they must not overrule what happened elsewhere. */
+static void adoption_undoes_no_stop_beyond_a_partition(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "y", "args=1"), 2000), 0);
+    fc_settle(c);
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "y"), 2000), 0);
+    fc_run(c, 100);
+    apply(c, 1, LINE("args=1"));
+    fc_heal(c);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "y"), FC_NOWHERE);
+    fc_destroy(c);
+}
+
+static void job_that_ends_as_its_line_comes_runs_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "y", "restart=temporary"), 2000), 0);
+    fc_settle(c);
+    c->pipes[0][1].stream_ms = 300;
+    fc_exit(c, 0, "y", 0);
+    apply(c, 1, LINE("restart=temporary"));
+    fc_run(c, 2000);
+    assert_int_equal(fc_starts(c), 1);
+    fc_destroy(c);
 }
 
 int main(void)
@@ -158,6 +191,8 @@ int main(void)
         cmocka_unit_test(retained_state_outlasts_only_edits),
         cmocka_unit_test(streamed_state_outlasts_an_edit),
         cmocka_unit_test(line_adopts_an_equal_child),
+        cmocka_unit_test(adoption_undoes_no_stop_beyond_a_partition),
+        cmocka_unit_test(job_that_ends_as_its_line_comes_runs_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
