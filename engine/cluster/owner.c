@@ -149,14 +149,15 @@ uint16_t ph_members_ruled_owner(const struct ph_members *members, const char *id
 
 /* ---- The balancer and replicas --------------------------------------------------------------- */
 
-/* The node on which an instance has begun, if the child may stay there. */
+/* The node on which an instance has begun, or a job waits for its time, if it may stay there. */
 static uint16_t staying_holder(const struct ph_members *members, const struct ph_entry *entry,
                                const struct ph_spec *spec)
 {
     enum ph_state state;
     const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
     bool began = at && state != PH_STATE_UNKNOWN &&
-                 atomic_load_explicit(&at->instance, memory_order_relaxed) > 0;
+                 (atomic_load_explicit(&at->instance, memory_order_relaxed) > 0 ||
+                  (state == PH_STATE_BACKOFF && spec && spec->every));
     for (uint32_t i = 0; began && i < members->owners.count; i++)
         if (members->owner_slot[i] == at->member &&
             ph_member_may_run(&members->list[at->member], spec, entry))
