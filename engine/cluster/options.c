@@ -19,6 +19,7 @@
 #include "engine/base/rcu.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/option_checks.h"
 #include "engine/cluster/option_record.h"
 
 /* Interval of checks while something is expected soon: answers of members, a write to the disk. */
@@ -36,6 +37,9 @@ struct ph_shared_options {
     struct ph_hub_options wanted;            /* configuration of this node */
     struct ph_option_record stored;          /* as read from the journal */
     char stored_wanted[PH_OPTIONS_SAID_MAX]; /* configuration at that time */
+    /* A configuration that was refused, or "". It is not `wanted`, so a reload tries it again. But
+     * it is saved as such, since a restart would apply it unchecked. */
+    char declined[PH_OPTIONS_SAID_MAX];
     bool was_stored, unsaved;
     uint64_t saved_call; /* number of the journal write with the last record */
     uint16_t from; /* member that the agreed options came from; its `partition` may have to wait */
@@ -314,19 +318,6 @@ static void answer(struct ph_hub *hub)
 
 /* ---- Agreeing -------------------------------------------------------------------------------- */
 
-/* A member that cannot change its options, because it speaks protocol 1; NULL: there is none. */
-static const struct ph_member *old_member(const struct ph_hub *hub)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; cluster && slot < cluster->count; slot++) {
-        const struct ph_member *member = cluster->members[slot];
-        if (member->protocol < PH_PROTOCOL_EXTRAS &&
-            (member->info.in_view || ph_member_is_linked(member)))
-            return member;
-    }
-    return NULL;
-}
-
 static void refuse(struct ph_hub *hub, const struct ph_member *member, const char *why)
 {
     struct ph_shared_options *shared = hub->shared;
@@ -368,7 +359,7 @@ static int read_options(const struct ph_hub *hub, const struct ph_option_record 
                         struct ph_hub_options *options, struct ph_error *error)
 {
     int rc = ph_option_record_read(record, options, error);
-    const struct ph_member *old = rc == 0 ? old_member(hub) : NULL;
+    const struct ph_member *old = rc == 0 ? ph_options_old_member(hub) : NULL;
     if (old && ph_options_hash(options) != hub->cluster->options_hash)
         return ph_error_set(error, PH_EREFUSED, "%s is of a version that cannot change them",
                             old->info.name);
@@ -468,60 +459,6 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
 
 /* ---- `hub set` ------------------------------------------------------------------------------- */
 
-static int check_rule(const struct ph_hub *hub, const struct ph_hub_options *next,
-                      struct ph_error *error)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    bool same = next->partition == hub->options.partition;
-    uint64_t needed = ph_rule_needed(hub, next, same ? ph_rule_nodes(cluster) : cluster->in_view);
-    if (hub->fenced || cluster->in_view >= needed)
-        return 0;
-    return ph_error_set(error, PH_EREFUSED,
-                        "%llu nodes would be needed, and %u are here: everything would stop; "
-                        "ask for fewer, or start the others first",
-                        (unsigned long long)needed, cluster->in_view);
-}
-
-/* Refuses a change that would leave this side without a quorum, since that would stop healthy
- * children. */
-static int check_quorum(const struct ph_hub *hub, const struct ph_hub_options *next,
-                        struct ph_error *error)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    uint64_t size =
-        ph_quorum_size_by(cluster, hub->options.majority_initial_size, next->majority_initial_size);
-    if (next->partition != PH_PARTITION_MAJORITY || hub->fenced || cluster->in_view > size / 2)
-        return 0;
-    return ph_error_set(error, PH_EREFUSED,
-                        "of %llu nodes %u are here, which is no majority: everything would stop; "
-                        "`quorum reset` first makes those that are here count",
-                        (unsigned long long)size, cluster->in_view);
-}
-
-/* Do children move? Both ends of a move depend on `hot.confirm`. */
-static bool is_moving(const struct ph_hub *hub)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    return cluster && (cluster->moves.out || cluster->moves.in || cluster->misplaced);
-}
-
-static int check(const struct ph_hub *hub, const struct ph_hub_options *next,
-                 struct ph_error *error)
-{
-    const struct ph_member *old = old_member(hub);
-    if (next->hot_confirm != hub->options.hot_confirm && is_moving(hub))
-        return ph_error_set(error, PH_EREFUSED,
-                            "hot.confirm cannot change while children move: try again when "
-                            "`migrating` is 0");
-    if (old)
-        return ph_error_set(error, PH_EREFUSED,
-                            "%s is of a version whose options cannot be changed: upgrade it first",
-                            old->info.name);
-    if (!hub->cluster || ph_options_hash(next) == hub->cluster->options_hash)
-        return 0;
-    return ph_rule_applies(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
-}
-
 /* Later than all that the record has, also if the hub's clock has lost its time. */
 static uint64_t next_clock(struct ph_hub *hub)
 {
@@ -564,6 +501,7 @@ static int read_line(struct ph_hub *hub, const char *said, struct ph_text *news,
         return rc;
     ph_hub_options_news(wanted.said, shared->wanted.said, news);
     shared->wanted = wanted;
+    shared->declined[0] = '\0';
     shared->unsaved = true;
     return 0;
 }
@@ -591,8 +529,8 @@ static void wait_for_members(struct ph_hub *hub, struct ph_op *op)
     arm(hub);
 }
 
-/* Sets the lines, and completes the op when the members have them. */
-static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
+/* Sets the lines, and completes the op when the members have them. False: refused. */
+static bool set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
 {
     struct ph_hub_options next = hub->shared->agreed;
     struct ph_text changes = PH_TEXT_INIT;
@@ -604,7 +542,7 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
     if (rc == 0)
         count = ph_hub_options_differ(&next, &hub->shared->agreed, &changes);
     if (count)
-        rc = check(hub, &next, &error);
+        rc = ph_options_check_change(hub, &next, &error);
     if (rc == 0 && count && new_strategy(&next) && !new_strategy(&hub->shared->agreed))
         rc = ph_intents_check_protocol(hub, PH_PROTOCOL_STRATEGIES, new_strategy(&next), &error);
     if (rc) {
@@ -619,6 +557,15 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
         wait_for_members(hub, op);
     }
     ph_text_fini(&changes);
+    return rc == 0;
+}
+
+static void decline(struct ph_hub *hub, const struct ph_hub_options *former)
+{
+    struct ph_shared_options *shared = hub->shared;
+    memcpy(shared->declined, shared->wanted.said, sizeof shared->declined);
+    shared->wanted = *former;
+    publish(hub);
 }
 
 /* For `hub set`, and for the options of this node's configuration (`configured`). Of a
@@ -627,6 +574,7 @@ void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_text news = PH_TEXT_INIT;
     struct ph_error error = {0};
+    const struct ph_hub_options former = hub->shared->wanted;
     int rc = 0;
     if (event->options.adds)
         rc = add_lines(hub, event->options.said, &error);
@@ -637,8 +585,8 @@ void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
     publish(hub);
     if (rc || event->options.adds)
         ph_hub_finish_op(hub, event->op, rc, error.text);
-    else
-        set_lines(hub, ph_text_str(&news), event->op);
+    else if (!set_lines(hub, ph_text_str(&news), event->op) && event->options.configured)
+        decline(hub, &former);
     event->op = NULL;
     ph_text_fini(&news);
 }
@@ -659,7 +607,8 @@ void ph_options_save(struct ph_hub *hub, struct ph_text *record)
     shared->saved_call = hub->cluster->journal.calls + 1;
     ph_pack_uint(record, shared->record.version.clock);
     ph_pack_str(record, shared->record.said, strlen(shared->record.said));
-    ph_pack_str(record, shared->wanted.said, strlen(shared->wanted.said));
+    const char *wanted = shared->declined[0] ? shared->declined : shared->wanted.said;
+    ph_pack_str(record, wanted, strlen(wanted));
     ph_option_record_pack_clocks(&shared->record, record);
 }
 

@@ -687,6 +687,31 @@ static void configuration_that_is_read_again_sets_its_news(void **state)
     assert_int_equal(options(c, 2)->move_rate, 4);
 }
 
+/* The next reload tries it again. A restart does not, since nothing would check it. */
+static void refused_configuration_stays_new_for_a_reload(void **state)
+{
+    (void)state;
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        struct fake_cluster *c = create_with_journals();
+        const char *edit =
+            "move.rate=5\npartition=static\nstatic.size=3\nstatic.startup_confirm=true\n";
+        fc_kill(c, 2, false);
+        fc_settle(c);
+        for (unsigned tries = 0; tries < 2; tries++)
+            assert_int_equal(fc_wait(c, begin_set(c, 0, edit, true), 1000), PH_EREFUSED);
+        fc_run(c, 100);
+        if (restarts)
+            fc_kill(c, 0, true);
+        begin_again(c, restarts ? 0 : 2,
+                    restarts
+                        ? "move.rate=5 partition=static static.size=3 static.startup_confirm=true"
+                        : "move.rate=5");
+        assert_int_equal(fc_wait(c, begin_set(c, 0, edit, true), 1000), 0);
+        assert_int_equal(options(c, 1)->partition == PH_PARTITION_STATIC, !restarts);
+        fc_destroy(c);
+    }
+}
+
 /* A set that restores former values is not confirmed by a late answer to those. */
 static void old_answer_does_not_end_a_set(void **state)
 {
@@ -761,6 +786,7 @@ int main(void)
         cmocka_unit_test(set_outlives_all_nodes),
         OPTIONS_TEST(configuration_that_is_read_again_sets_its_news),
         cmocka_unit_test(old_answer_does_not_end_a_set),
+        cmocka_unit_test(refused_configuration_stays_new_for_a_reload),
         OPTIONS_TEST(sets_with_one_clock_end_in_agreement),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,72 @@
+/* See option_checks.h. */
+#include "engine/cluster/option_checks.h"
+
+#include "engine/base/error.h"
+#include "engine/cluster/inside.h"
+#include "engine/cluster/options.h"
+
+const struct ph_member *ph_options_old_member(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; cluster && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->protocol < PH_PROTOCOL_EXTRAS &&
+            (member->info.in_view || ph_member_is_linked(member)))
+            return member;
+    }
+    return NULL;
+}
+
+static int check_rule(const struct ph_hub *hub, const struct ph_hub_options *next,
+                      struct ph_error *error)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    bool same = next->partition == hub->options.partition;
+    uint64_t needed = ph_rule_needed(hub, next, same ? ph_rule_nodes(cluster) : cluster->in_view);
+    if (hub->fenced || cluster->in_view >= needed)
+        return 0;
+    return ph_error_set(error, PH_EREFUSED,
+                        "%llu nodes would be needed, and %u are here: everything would stop; "
+                        "ask for fewer, or start the others first",
+                        (unsigned long long)needed, cluster->in_view);
+}
+
+/* Refuses a change that would leave this side without a quorum, since that would stop healthy
+ * children. */
+static int check_quorum(const struct ph_hub *hub, const struct ph_hub_options *next,
+                        struct ph_error *error)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t size =
+        ph_quorum_size_by(cluster, hub->options.majority_initial_size, next->majority_initial_size);
+    if (next->partition != PH_PARTITION_MAJORITY || hub->fenced || cluster->in_view > size / 2)
+        return 0;
+    return ph_error_set(error, PH_EREFUSED,
+                        "of %llu nodes %u are here, which is no majority: everything would stop; "
+                        "`quorum reset` first makes those that are here count",
+                        (unsigned long long)size, cluster->in_view);
+}
+
+/* Do children move? Both ends of a move depend on `hot.confirm`. */
+static bool is_moving(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return cluster && (cluster->moves.out || cluster->moves.in || cluster->misplaced);
+}
+
+int ph_options_check_change(const struct ph_hub *hub, const struct ph_hub_options *next,
+                            struct ph_error *error)
+{
+    const struct ph_member *old = ph_options_old_member(hub);
+    if (next->hot_confirm != hub->options.hot_confirm && is_moving(hub))
+        return ph_error_set(error, PH_EREFUSED,
+                            "hot.confirm cannot change while children move: try again when "
+                            "`migrating` is 0");
+    if (old)
+        return ph_error_set(error, PH_EREFUSED,
+                            "%s is of a version whose options cannot be changed: upgrade it first",
+                            old->info.name);
+    if (!hub->cluster || ph_options_hash(next) == hub->cluster->options_hash)
+        return 0;
+    return ph_rule_applies(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
+}
