@@ -45,8 +45,7 @@ static bool is_trouble(const struct ph_record *record)
     if (record->custom)
         return false;
     if (strcmp(record->type, "child_exited") == 0)
-        return strncmp(record->text, "exited with code 0", 18) != 0 &&
-               !ph_exit_text_is_allowed(record->text);
+        return !ph_exit_text_is_normal(record->text);
     for (size_t i = 0; i < PH_COUNT_OF(types); i++)
         if (strcmp(types[i], record->type) == 0)
             return true;

@@ -35,6 +35,9 @@ has "^$TIME warning bad ended by itself: exited with code 7\$" "$DIR/n1.log"
 has "^$TIME notice web was restarted: instance 2\$" "$DIR/n1.log"
 ! grep -q ' good ' "$DIR/n1.log" || fail "an end that exit_ok= allows is a warning"
 expect '' attach 'timeline where trouble and id = good'
+expect_code 1 attach 'start zero wait=exit exit_ok=3 -- true'
+expect_code 0 attach 'timeline where trouble and id = zero'
+has 'not allowed by exit_ok=' "$DIR/out"
 # All 31 crashes are counted, in a line for each five seconds that they took.
 crashes()
 {

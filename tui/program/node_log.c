@@ -316,8 +316,8 @@ static const struct row *row_of(const struct ph_node_log *log, const struct ph_r
     if (record->custom)
         return NULL;
     const struct row *row = bsearch(record->type, rows, PH_COUNT_OF(rows), sizeof *rows, compare);
-    if (row && strcmp(row->type, job_done.type) == 0 &&
-        (strcmp(record->text, "exited with code 0") == 0 || ph_exit_text_is_allowed(record->text)))
+    if (row && strcmp(row->type, job_done.type) == 0 && ph_exit_text_is_normal(record->text) &&
+        !strchr(record->text, ':')) /* a remark follows, such as the last words of a failed start */
         row = &job_done;
     return row && row->level <= log->level && (log->full || row->plain || row->always) ? row : NULL;
 }
