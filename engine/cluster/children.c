@@ -188,8 +188,10 @@ static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *
     struct ph_entry *entry = ph_child_entry(child);
     if (!entry || !ph_entry_spec_rcu(entry) || hub->fenced)
         return;
-    /* The child was replaced just before its end, and the new spec has yet to run. */
-    if (ph_cluster_has_other_spec(entry))
+    /* The child was replaced just before its end, and the new spec has yet to run. An edit that a
+     * move has kept from it counts only if it makes the job run again. */
+    if (ph_cluster_has_other_spec(entry) &&
+        (ph_cluster_is_to_be_replaced(entry) || !ph_spec_runs_once(ph_entry_spec_rcu(entry))))
         return;
     ph_cluster_tell_ended(hub, entry, PH_EFAILED, why);
     ph_cluster_want_no_more(hub, entry);
