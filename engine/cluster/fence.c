@@ -116,6 +116,15 @@ static void fire_partition(struct ph_hub *hub, enum ph_hook hook)
     ph_text_fini(&fields);
 }
 
+/* A node without seeds waits for others, too, if its journal names them. */
+static uint64_t waits_until_ms(const struct ph_cluster *cluster)
+{
+    uint64_t back_ms =
+        cluster->members[0]->info.started_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
+    bool awaits = cluster->journal.restoring || cluster->journal.await_nodes > 1;
+    return awaits && back_ms > cluster->meets_until_ms ? back_ms : cluster->meets_until_ms;
+}
+
 /* Every node of a hub with a quorum begins fenced. That is an alarm only if it outlasts the wait
  * for the others. */
 static void tell_fence(struct ph_hub *hub)
@@ -123,8 +132,9 @@ static void tell_fence(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!hub->fenced || cluster->fences_told == cluster->fences || hub->hooks.awaited)
         return;
-    if (!(hub->was_whole && cluster->met) && hub->now_ms < cluster->meets_until_ms) {
-        ph_cluster_look_again(cluster, cluster->meets_until_ms);
+    uint64_t until_ms = waits_until_ms(cluster);
+    if (!(hub->was_whole && cluster->met) && hub->now_ms < until_ms) {
+        ph_cluster_look_again(cluster, until_ms);
         return;
     }
     cluster->fences_told = cluster->fences;
