@@ -31,9 +31,12 @@ uint64_t ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
     struct ph_placed placed;
     if (!at || ph_cluster_in_view(hub->cluster, at->member))
         return 0;
-    if (!entry->ran && ph_placement_epoch(at) < ph_entry_rare(entry)->anew)
-        return 0; /* that child was stopped since, and this is a new one */
     ph_placement_read_rcu(at, &placed);
+    /* That child was stopped since, and this is a new one. But a waiting job keeps its epoch when
+     * it is replaced. */
+    if (!entry->ran && placed.state != PH_STATE_BACKOFF &&
+        ph_placement_epoch(at) < ph_entry_rare(entry)->anew)
+        return 0;
     struct ph_member *member = hub->cluster->members[at->member];
     ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),
                   PH_HOOK_TEXT("from", member->info.name),

@@ -78,6 +78,10 @@ static void takeover_of_a_waiting_job_is_counted(void **state)
     fc_begin(c, 1, "");
     fc_link_all(c);
     fc_settle(c);
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), "job", "every=1h args=2", replace);
+    assert_int_equal(fc_wait(c, op, 2000), 0);
+    fc_run(c, 100);
     fc_kill(c, 0, false);
     fc_run(c, MINUTE);
     assert_int_equal(fake_count_records(fc_hub(c, 1), "child_taken_over"), 1);
