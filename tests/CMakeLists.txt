@@ -43,6 +43,14 @@ endfunction()
 include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=gold PH_HAS_GOLD)
 
+# gcc's shared runtimes of the sanitizers cost a sixth of the time. Modules need them, but the tests
+# that only compute load none.
+function(ph_link_sanitizers_in target)
+  if(PH_SANITIZE STREQUAL "address" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    target_link_options(${target} PRIVATE -static-libasan -static-libubsan)
+  endif()
+endfunction()
+
 # ph_test(KIND NAME [LIBRARIES...]): tests/KIND/test_NAME.c becomes the test KIND/NAME.
 function(ph_test kind name)
   add_executable(test_${kind}_${name} ${kind}/test_${name}.c)
@@ -58,6 +66,7 @@ function(ph_test kind name)
   endif()
   if(kind STREQUAL "cluster" OR ${kind}/${name} IN_LIST PH_ONE_THREAD)
     target_sources(test_${kind}_${name} PRIVATE lib/one_thread.c)
+    ph_link_sanitizers_in(test_${kind}_${name})
     if(PH_SANITIZE STREQUAL "thread")
       set_target_properties(test_${kind}_${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
       return()
@@ -629,6 +638,7 @@ ph_fuzz(requests corpus_requests)
 # The simulator: a fixed set of seeds, and the program itself. Seeds that were failures once belong
 # to the set. It has one thread, so ThreadSanitizer has nothing to find in it.
 if(NOT PH_SANITIZE STREQUAL "thread")
+  ph_link_sanitizers_in(prochub-sim)
   set(PH_SIM_SEEDS 400)
   set(PH_SIM_RULE_SEEDS 30) # of each world that no seed draws
   set(PH_SIM_SHARE 59) # every 59th case of the handovers
