@@ -460,7 +460,8 @@ static void recall_drain(struct ph_hub *hub)
 {
     const char *name = hub->cluster->members[0]->info.name;
     if (ph_drain_holds_rcu(hub->directory, name))
-        ph_hub_record(hub, "drained", "", 0, "it takes no children until `undrain %s`", name);
+        ph_hub_record(hub, "drained", "", 0, "it takes no children until `undrain %s` in this hub",
+                      name);
 }
 
 static void read_all(struct ph_hub *hub, const struct ph_event *event)

@@ -43,8 +43,8 @@ static int check_quorum(const struct ph_hub *hub, const struct ph_hub_options *n
         return 0;
     return ph_error_set(error, PH_EREFUSED,
                         "of %llu nodes %u are here, which is no majority: everything would stop; "
-                        "`quorum reset` first makes those that are here count",
-                        (unsigned long long)size, cluster->in_view);
+                        "`quorum reset` in the hub %s first makes those that are here count",
+                        (unsigned long long)size, cluster->in_view, hub->name);
 }
 
 /* Do children move? Both ends of a move depend on `hot.confirm`. */
