@@ -529,8 +529,8 @@ static void wait_for_members(struct ph_hub *hub, struct ph_op *op)
     arm(hub);
 }
 
-/* Sets the lines, and completes the op when the members have them. False: refused. */
-static bool set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
+/* Sets the lines, and completes the op when the members have them. Returns its error. */
+static int set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
 {
     struct ph_hub_options next = hub->shared->agreed;
     struct ph_text changes = PH_TEXT_INIT;
@@ -557,13 +557,15 @@ static bool set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
         wait_for_members(hub, op);
     }
     ph_text_fini(&changes);
-    return rc == 0;
+    return rc;
 }
 
-static void decline(struct ph_hub *hub, const struct ph_hub_options *former)
+/* Lines that are invalid together are not saved, since a restart checks that, too. */
+static void decline(struct ph_hub *hub, const struct ph_hub_options *former, int code)
 {
     struct ph_shared_options *shared = hub->shared;
-    memcpy(shared->declined, shared->wanted.said, sizeof shared->declined);
+    if (code == PH_EREFUSED)
+        memcpy(shared->declined, shared->wanted.said, sizeof shared->declined);
     shared->wanted = *former;
     publish(hub);
 }
@@ -585,8 +587,8 @@ void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
     publish(hub);
     if (rc || event->options.adds)
         ph_hub_finish_op(hub, event->op, rc, error.text);
-    else if (!set_lines(hub, ph_text_str(&news), event->op) && event->options.configured)
-        decline(hub, &former);
+    else if ((rc = set_lines(hub, ph_text_str(&news), event->op)) && event->options.configured)
+        decline(hub, &former, rc);
     event->op = NULL;
     ph_text_fini(&news);
 }
