@@ -73,15 +73,15 @@ static void note(struct ph_configuration *configuration, struct ph_named_line *l
     pthread_mutex_unlock(&configuration->lock);
 }
 
-/* A changed line was not applied, so the next run must not take it for an old one. A new one keeps
- * its hash, since the file names its child. */
+/* A line was not applied, so the next run must not take it for an old one. Without an earlier list
+ * it may have been old, and keeps its hash. */
 static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
 {
     struct ph_configuration *configuration = arg;
     pthread_mutex_lock(&configuration->lock);
     struct ph_named_line *line = find(configuration, hub, id);
-    if (line && applied > PH_APPLIED_ENDED) {
-        line->hash = applied;
+    if (line && (applied > PH_APPLIED_ENDED || applied == PH_APPLIED_GONE)) {
+        line->hash = applied == PH_APPLIED_GONE ? PH_NAMED_AGAIN : applied;
         configuration->unsaved = true;
     }
     pthread_mutex_unlock(&configuration->lock);
@@ -266,6 +266,7 @@ static void forget_seen(const void *node, VISIT when, void *unused)
 
 void ph_configuration_begin(struct ph_configuration *configuration, bool compares)
 {
+    ph_line_starts_review_locked(&configuration->starts);
     twalk_r(configuration->lines, forget_seen, NULL);
     ph_changes_fini(&configuration->changes);
     configuration->changes = (struct ph_changes){.explains = configuration->is_copy};
@@ -625,7 +626,9 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
             continue;
         }
         note(configuration, line, hub, id, hash);
-        bool awaited = line && line->edited && !session->place.again; /* see prepare_hub */
+        /* A new hub waits for an edited line (prepare_hub). A lock may hold the edit before it. */
+        bool awaited =
+            line && line->edited && (!session->place.again || configuration->starts.locked);
         if (!awaited && ph_line_holds(session->hub, id, length, spec))
             continue;
         if (line && line->ended && !session->place.again)

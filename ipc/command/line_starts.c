@@ -305,11 +305,11 @@ static int settle(struct ph_session *session, struct ph_line_start *start, uint6
     return 0;
 }
 
-/* A line that a later request has overtaken was taken. */
+/* A line that a later request has overtaken was taken, and so was one that is only not saved. */
 static void tell_failed(const struct ph_line_starts *starts, const struct ph_line_start *start)
 {
     const struct ph_op_result *result = start->op ? ph_op_result(start->op) : NULL;
-    if (!result || !result->failure_count)
+    if (!result || (!result->failure_count && result->changed + result->same < start->ids.count))
         tell_all_refused(starts, start->hub, &start->ids, start->applied);
     for (size_t i = 0; result && i < result->failure_count; i++) {
         int code = result->failures[i].code;
@@ -327,28 +327,38 @@ static void destroy(struct ph_line_start *start)
     ph_free(start);
 }
 
-/* Forgets the requests that no lock holds any more. With `ends` all, and takes back the lines of
- * those that have never begun: the latest first, so that the oldest `applied` stays. */
-static void review_locked(struct ph_line_starts *starts, bool ends)
+enum moment { BEFORE_RUN, AMID_RUN, AT_END };
+
+/* Forgets the requests that no lock holds any more, and at the end all. Takes back the lines that
+ * were refused since, or will never begin: the latest first, so that the oldest `applied` stays.
+ * Amid a run a line may have been requested anew. */
+static void review_locked(struct ph_line_starts *starts, enum moment moment)
 {
     for (struct ph_line_start **link = &starts->locked, *start; (start = *link);) {
-        bool begun = has_begun(start);
-        if (!begun && !ends && ph_op_wait(start->op, 0, NULL) != 0) {
+        bool begun = has_begun(start), done = ph_op_wait(start->op, 0, NULL) == 0;
+        if (!begun && !done && moment != AT_END) {
             link = &start->next;
             continue;
         }
-        if (!begun && ends)
+        if (!begun && !done)
             tell_all_refused(starts, start->hub, &start->ids, start->applied);
+        else if (done && moment != AMID_RUN && refusal_of(ph_op_result(start->op)))
+            tell_failed(starts, start);
         *link = start->next;
         destroy(start);
     }
+}
+
+void ph_line_starts_review_locked(struct ph_line_starts *starts)
+{
+    review_locked(starts, BEFORE_RUN);
 }
 
 int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session)
 {
     char told[PH_NAME_MAX + 1] = "";
     int refusal = 0;
-    review_locked(starts, false);
+    review_locked(starts, AMID_RUN);
     ph_line_starts_release(starts);
     uint64_t until_ms = ph_now_ms() + SETTLE_MS;
     while (starts->first) {
@@ -372,5 +382,5 @@ int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session
 
 void ph_line_starts_drop_locked(struct ph_line_starts *starts)
 {
-    review_locked(starts, true);
+    review_locked(starts, AT_END);
 }

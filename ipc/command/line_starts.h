@@ -33,6 +33,8 @@ void ph_line_starts_release(struct ph_line_starts *);
 /* Releases them, waits a short time for the children to start, prints failures, and returns the
  * first refusal. Requests that take longer continue, and events report their result. */
 PH_MUST_CHECK int ph_line_starts_end(struct ph_line_starts *, struct ph_session *);
+/* Before a run: lines that a lock has held may have been refused since. */
+void ph_line_starts_review_locked(struct ph_line_starts *);
 /* The node ends, and its hubs will drop what their locks still hold: those lines count as refused.
  */
 void ph_line_starts_drop_locked(struct ph_line_starts *);

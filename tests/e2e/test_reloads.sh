@@ -276,6 +276,34 @@ edit -- sleep 1002
 edited
 eventually runs_with 1002
 
+# An edit that is taken back while a lock holds it does not stay in force.
+edit -- sleep 1004
+expect_code 0 on edited 'lock name=brief priority=20 for=1h' reload
+edit -- sleep 1002
+expect_code 0 on edited reload 'unlock name=brief' 'wait held = 0' 'wait running = 1'
+eventually runs_with 1002
+
+# One that the hub refuses after the lock is tried again. Here it closes a circle.
+echo 'start a alive=0 after=b -- sleep 1005' >"$DIR/edited.conf"
+expect_code 0 on edited 'start b after=a -- sleep 1000' 'lock name=brief priority=20 for=1h' reload \
+    'unlock name=brief' 'stop b' reload
+eventually runs_with 1005
+
+# So is a new line, although its child was known before.
+edit -- sleep 1005
+echo 'start b alive=0 -- sleep 1001' >>"$DIR/edited.conf"
+expect_code 1 on edited 'lock name=brief priority=20 for=1h discard' reload
+expect_code 0 on edited 'unlock name=brief' reload 'wait child b state = running'
+
+# An edit that is applied, but cannot be saved, can be taken back.
+mv "$DIR/edited.state" "$DIR/edited.away"
+edit -- sleep 1006
+expect_code 1 on edited reload
+eventually runs_with 1006
+edit -- sleep 1005
+expect_code 1 on edited reload
+eventually runs_with 1005
+
 # A node whose configuration says `shutdown` ends in order, although its script is cancelled.
 echo shutdown >"$DIR/brief.conf"
 expect_code 0 "$PROCHUB" node --name brief -c "$DIR/brief.conf" -e 'echo late'
