@@ -69,6 +69,8 @@ enum ph_fitting ph_guide_fitting(struct ph_hub *hub, const struct ph_child *chil
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     struct ph_entry *entry = ph_child_entry(child);
+    if (!ph_hub_guides(hub, spec) && !(entry && ph_entry_pin(entry)))
+        return PH_FITS_HERE;
     if (!entry)
         return has_match(hub, spec, why) ? PH_FITS_HERE : PH_FITS_NOWHERE;
     const struct ph_members *members = ph_members_rcu(hub);

@@ -1,5 +1,5 @@
 /* Jobs that run again and again (`every=`), on several nodes and over restarts. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -260,6 +260,53 @@ static void waiting_job_can_be_replaced(void **state)
     assert_int_equal(fc_starts(c), 1);
 }
 
+/* Its starter is the node of the hash. A run that began there would begin again after its move. */
+static void pinned_job_that_is_due_begins_on_its_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    for (unsigned node = 0; node < 2; node++)
+        fc_add(c, node);
+    fc_settle(c);
+    unsigned pinned = 1 - (unsigned)start_job(c, 0);
+    end_run(c);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "job", pinned ? "n2" : "n1"), 5000), 0);
+    fc_run(c, 1000);
+    for (unsigned node = 0; node < 2; node++)
+        fc_kill(c, node, true);
+    fc_run(c, 2 * HOUR);
+    for (unsigned node = 0; node < 2; node++)
+        fc_begin(c, node, "");
+    fc_link_all(c);
+    fc_run(c, MINUTE);
+    assert_int_equal(c->nodes[pinned]->starts, 1);
+    assert_int_equal(c->nodes[1 - pinned]->starts, 0);
+    fc_destroy(c);
+}
+
+/* The edit does not reach it while it moves, and is no replacement that has yet to run. */
+static void job_that_is_edited_during_its_move_runs_once(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options keep = {.if_exists = PH_IF_EXISTS_KEEP};
+    const char *line = "configured=yes restart=temporary",
+               *edited = "configured=yes restart=temporary tags=new";
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, 0), "job", line, keep), 2000), 0);
+    unsigned node = (unsigned)fc_where(c, "job"), next = (node + 1) % 3;
+    c->nodes[node]->busy = true;
+    (void)fc_pin(c, node, "job", (const char *[]){"n1", "n2", "n3"}[next]);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, node), "job", edited, keep), 2000), 0);
+    fake_assert_state(fc_hub(c, node), "job", PH_STATE_MOVING);
+    c->nodes[node]->busy = false;
+    fc_exit(c, node, "job", 0);
+    ph_container_of(c->nodes[node]->posts_last, struct fc_post, next)->event->child.exit->unasked =
+        true;
+    fc_run(c, MINUTE);
+    assert_int_equal(fc_starts(c), 1);
+}
+
 /* The run has ended when the order to save it arrives. The next node must not repeat it. */
 static void run_that_ends_as_its_move_begins_counts(void **state)
 {
@@ -493,6 +540,8 @@ int main(void)
         REPEATS_TEST(requested_run_outlasts_a_move),
         REPEATS_TEST(waiting_job_can_be_moved),
         REPEATS_TEST(waiting_job_can_be_replaced),
+        cmocka_unit_test(pinned_job_that_is_due_begins_on_its_node),
+        REPEATS_TEST(job_that_is_edited_during_its_move_runs_once),
         REPEATS_TEST(run_that_ends_as_its_move_begins_counts),
         cmocka_unit_test(run_that_ends_as_its_node_does_counts),
         REPEATS_TEST(waiting_job_keeps_its_time_after_a_failed_move),
