@@ -6,6 +6,7 @@
 #include "engine/cluster/members.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
+#include "engine/hub/after.h"
 #include "engine/strategy/strategy.h"
 
 /* Relaxed: the pin is read on its own, so it needs no order with other fields. */
@@ -149,7 +150,16 @@ uint16_t ph_members_ruled_owner(const struct ph_members *members, const char *id
 
 /* ---- The balancer and replicas --------------------------------------------------------------- */
 
-/* The node on which an instance has begun, or a job waits for its time, if it may stay there. */
+/* Does it wait for its time, or for the recovery of the node that was chosen for it? One with
+ * `after=` waits on its starter instead. */
+static bool waits_in_place(const struct ph_placement *at, const struct ph_spec *spec)
+{
+    const char *reason = ph_placement_reason_rcu(at);
+    return spec->every ||
+           (!spec->after && reason && strncmp(reason, PH_WAITS_FOR, strlen(PH_WAITS_FOR)) == 0);
+}
+
+/* The node on which the child has begun, or waits in place, if it may stay there. */
 static uint16_t staying_holder(const struct ph_members *members, const struct ph_entry *entry,
                                const struct ph_spec *spec)
 {
@@ -157,7 +167,7 @@ static uint16_t staying_holder(const struct ph_members *members, const struct ph
     const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
     bool began = at && state != PH_STATE_UNKNOWN &&
                  (atomic_load_explicit(&at->instance, memory_order_relaxed) > 0 ||
-                  (state == PH_STATE_BACKOFF && spec && spec->every));
+                  (state == PH_STATE_BACKOFF && spec && waits_in_place(at, spec)));
     for (uint32_t i = 0; began && i < members->owners.count; i++)
         if (members->owner_slot[i] == at->member &&
             ph_member_may_run(&members->list[at->member], spec, entry))

@@ -255,6 +255,17 @@ static void jobs_that_wait_for_their_time_stay(void **state)
     fc_destroy(c);
 }
 
+static void children_that_wait_for_recovery_stay(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(1, OPTIONS "recovery.wait=10m");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "r-[1..20]", ""), 2000), 0);
+    fc_add(c, 1);
+    fc_run(c, 5000);
+    assert_int_equal(fc_local(c, 0), 20);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +276,7 @@ int main(void)
         cmocka_unit_test(score_weighs_all_four_figures),
         cmocka_unit_test(running_children_stay),
         cmocka_unit_test(jobs_that_wait_for_their_time_stay),
+        cmocka_unit_test(children_that_wait_for_recovery_stay),
         cmocka_unit_test(survivors_start_each_child_once),
         cmocka_unit_test(moves_keep_to_the_budget),
         cmocka_unit_test(scoreboard_is_told_to_hooks),
