@@ -137,6 +137,16 @@ static void note_replicas(struct planner *planner, const struct ph_entry *entry,
     planner->plan->thinned += gain < 0;
 }
 
+/* A child that was given up only goes when its node is emptied. */
+static bool stays_failed(const struct planner *planner, const struct ph_entry *entry)
+{
+    enum ph_state state;
+    const struct ph_placement *at =
+        entry ? ph_entry_shown_rcu(planner->before, entry, &state) : NULL;
+    return at && state == PH_STATE_FAILED && at->member != planner->emptied &&
+           !ph_entry_unfit_rcu(entry, at->member);
+}
+
 static void note_move(struct planner *planner, const char *id, const struct ph_entry *entry,
                       uint16_t from, uint16_t to)
 {
@@ -145,7 +155,7 @@ static void note_move(struct planner *planner, const char *id, const struct ph_e
     if (to == planner->emptied) /* a drained node keeps a child that has no other one */
         to = PH_NO_MEMBER;
     note_replicas(planner, entry, from, to);
-    if (from == to)
+    if (from == to || stays_failed(planner, entry))
         return;
     plan->moves++;
     if (to == PH_NO_MEMBER)

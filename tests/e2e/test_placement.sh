@@ -52,6 +52,14 @@ same 'n2 n2 n2' "$(nodes_of 'db-*')"
 same 'n1 n1 n2 n2 n3 n3' "$(nodes_of 'web-*')"
 runs service 9 || fail "$(program_count service) processes of 9 children"
 
+rule "plan lists no move of a child that was given up and stays"
+moves=$(ask n1 'plan join n4' 'v["moves"]')
+on n1 'start dead-[1..60] max_restarts=0 -- sleep 1000' 'signal dead-* KILL' \
+    'wait count(where state = failed and id =~ ^dead) = 60'
+settled n1 n2 n3
+same "$moves" "$(ask n1 'plan join n4' 'v["moves"]')"
+on n1 'stop dead-*'
+
 rule "plan knows the rules"
 same 3 "$(ask n1 'plan leave n2' 'v["homeless"]')"
 same 3 "$(ask n1 'plan drain n2' 'v["homeless"]')"
