@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/exit_text.h"
 #include "engine/base/op.h"
 #include "engine/base/pool.h"
 #include "engine/child/child.h"
@@ -171,28 +172,12 @@ bool ph_exit_is_normal(const struct ph_exit *exit, const struct ph_spec *spec)
     return ph_spec_exit_is_ok(spec, by_signal, exit ? exit->value : 0);
 }
 
-static const char allowed[] = " (allowed by exit_ok=)";
-static const char not_allowed[] = " (not allowed by exit_ok=)";
-
 void ph_exit_note_allowed(const struct ph_exit *exit, const struct ph_spec *spec,
                           struct ph_text *out)
 {
     bool zero = !exit || (exit->how == PH_EXIT_CODE && exit->value == 0);
     if (zero != ph_exit_is_normal(exit, spec) && (zero || !exit->lease_over))
-        ph_text_put(out, zero ? not_allowed : allowed);
-}
-
-static bool ends_with(const char *text, const char *end)
-{
-    size_t length = strlen(text), end_length = strlen(end);
-    return length > end_length && strcmp(text + length - end_length, end) == 0;
-}
-
-bool ph_exit_text_is_normal(const char *text)
-{
-    static const char zero[] = "exited with code 0";
-    return strncmp(text, zero, sizeof zero - 1) == 0 ? !ends_with(text, not_allowed)
-                                                     : ends_with(text, allowed);
+        ph_text_put(out, zero ? PH_EXIT_NOT_ALLOWED : PH_EXIT_ALLOWED);
 }
 
 void ph_exit_reason(const struct ph_exit *exit, bool gave_up, struct ph_text *out)

@@ -189,9 +189,8 @@ void ph_exit_describe(const struct ph_exit *, struct ph_text *out);
 /* Is it a normal end for a child with that spec (`exit_ok=`)? NULL: exit code 0. */
 bool ph_exit_is_normal(const struct ph_exit *, const struct ph_spec *);
 
-/* Appends a note if `exit_ok=` decides that. So those without a spec can tell it by the text. */
+/* Appends a note if `exit_ok=` decides that. See engine/base/exit_text.h. */
 void ph_exit_note_allowed(const struct ph_exit *, const struct ph_spec *, struct ph_text *out);
-bool ph_exit_text_is_normal(const char *text);
 
 /* Appends why a child has failed or waits: the same, and the number of restarts if the hub gave
  * up. */

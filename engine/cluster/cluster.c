@@ -14,6 +14,7 @@
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/option_checks.h"
 #include "engine/cluster/options.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/spread.h"

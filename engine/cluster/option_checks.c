@@ -1,9 +1,30 @@
 /* See option_checks.h. */
 #include "engine/cluster/option_checks.h"
 
+#include <xxhash.h>
+
 #include "engine/base/error.h"
 #include "engine/cluster/inside.h"
-#include "engine/cluster/options.h"
+
+uint64_t ph_options_hash_rule(const struct ph_hub_options *options)
+{
+    if (options->partition == PH_PARTITION_STATIC)
+        return ph_mix(options->static_size, options->static_startup_confirm);
+    if (options->partition == PH_PARTITION_DYNAMIC)
+        return ph_mix(options->dynamic_percent, options->dynamic_window_ms);
+    return 0;
+}
+
+uint64_t ph_options_hash(const struct ph_hub_options *options)
+{
+    const uint64_t what[] = {
+        options->partition,
+        options->majority_initial_size,
+        options->majority_track_max,
+    };
+    return XXH3_64bits(what, sizeof what) ^ ph_options_hash_rule(options) ^ options->distribution ^
+           options->redundancy << 4 ^ options->sync << 8;
+}
 
 const struct ph_member *ph_options_old_member(const struct ph_hub *hub)
 {

@@ -11,8 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <xxhash.h>
-
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
@@ -66,27 +64,6 @@ static struct ph_option_version own_version(const struct ph_hub *hub, uint64_t c
     };
 }
 
-/* The options of the rule; 0 under other strategies. */
-static uint64_t hash_rule(const struct ph_hub_options *options)
-{
-    if (options->partition == PH_PARTITION_STATIC)
-        return ph_mix(options->static_size, options->static_startup_confirm);
-    if (options->partition == PH_PARTITION_DYNAMIC)
-        return ph_mix(options->dynamic_percent, options->dynamic_window_ms);
-    return 0;
-}
-
-uint64_t ph_options_hash(const struct ph_hub_options *options)
-{
-    const uint64_t what[] = {
-        options->partition,
-        options->majority_initial_size,
-        options->majority_track_max,
-    };
-    return XXH3_64bits(what, sizeof what) ^ hash_rule(options) ^ options->distribution ^
-           options->redundancy << 4 ^ options->sync << 8;
-}
-
 /* The key of a strategy that came with protocol 4, if they have one; else NULL. */
 static const char *new_strategy(const struct ph_hub_options *options)
 {
@@ -127,7 +104,7 @@ static bool is_in_effect(const struct ph_hub *hub)
 {
     const struct ph_hub_options *agreed = &hub->shared->agreed;
     return hub->options.partition == agreed->partition &&
-           hash_rule(&hub->options) == hash_rule(agreed);
+           ph_options_hash_rule(&hub->options) == ph_options_hash_rule(agreed);
 }
 
 static void keep_strategy(struct ph_hub_options *options, const struct ph_hub_options *before)

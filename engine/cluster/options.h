@@ -40,9 +40,6 @@ void ph_options_on_set(struct ph_hub *, struct ph_event *);
 
 /* ---- For the rest of the cluster half -------------------------------------------------------- */
 
-/* The hash that members compare in their hello. It covers the options under which two nodes cannot
- * cooperate when they differ. */
-uint64_t ph_options_hash(const struct ph_hub_options *);
 /* Sends the record of this hub to a member. `asks`: the member answers with its own. */
 void ph_options_tell(struct ph_hub *, struct ph_member *, bool asks);
 /* The member sent a hello with another hash. Reports that to the user, unless the member is still

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "engine/base/base.h"
-#include "engine/child/kind.h"
+#include "engine/base/exit_text.h"
 #include "ipc/command/command_watch.h"
 
 enum { TIME, SEQ, TYPE, ID, PRIORITY, CAUSE, TEXT };

@@ -255,6 +255,7 @@ static void jobs_that_wait_for_their_time_stay(void **state)
     fc_destroy(c);
 }
 
+/* Their node was chosen before they began to wait. */
 static void children_that_wait_for_recovery_stay(void **state)
 {
     (void)state;

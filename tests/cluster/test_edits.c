@@ -168,6 +168,7 @@ static void adoption_undoes_no_stop_beyond_a_partition(void **state)
     fc_destroy(c);
 }
 
+/* The node of the line has not heard of its end yet. */
 static void job_that_ends_as_its_line_comes_runs_once(void **state)
 {
     (void)state;

@@ -104,6 +104,7 @@ static void start_after_a_stop_is_no_takeover(void **state)
     assert_int_equal(fake_count_records(fc_hub(c, 1), "child_taken_over"), taken);
 }
 
+/* It has no instance to stop, but is removed like the others. */
 static void waiting_job_that_is_fenced_has_its_event(void **state)
 {
     (void)state;

@@ -11,8 +11,8 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/checksum.h"
+#include "engine/base/exit_text.h"
 #include "engine/base/limits.h"
-#include "engine/child/kind.h"
 #include "tui/program/output.h"
 
 enum {
