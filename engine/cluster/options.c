@@ -537,11 +537,15 @@ static int set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
     return rc;
 }
 
-/* Lines that are invalid together are not saved, since a restart checks that, too. */
-static void decline(struct ph_hub *hub, const struct ph_hub_options *former, int code)
+/* A configuration that is invalid in itself is not saved. A restart leaves it out, too, and must
+ * find all of it new once it is mended. */
+static void decline(struct ph_hub *hub, const struct ph_hub_options *former)
 {
     struct ph_shared_options *shared = hub->shared;
-    if (code == PH_EREFUSED)
+    struct ph_hub_options all = shared->agreed;
+    struct ph_error error = {0};
+    if (ph_hub_options_merge(&all, shared->wanted.said, &error) == 0 &&
+        ph_hub_options_check(&all, &error) == 0)
         memcpy(shared->declined, shared->wanted.said, sizeof shared->declined);
     shared->wanted = *former;
     publish(hub);
@@ -564,8 +568,8 @@ void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
     publish(hub);
     if (rc || event->options.adds)
         ph_hub_finish_op(hub, event->op, rc, error.text);
-    else if ((rc = set_lines(hub, ph_text_str(&news), event->op)) && event->options.configured)
-        decline(hub, &former, rc);
+    else if (set_lines(hub, ph_text_str(&news), event->op) < 0 && event->options.configured)
+        decline(hub, &former);
     event->op = NULL;
     ph_text_fini(&news);
 }
