@@ -74,13 +74,15 @@ static void note(struct ph_configuration *configuration, struct ph_named_line *l
 }
 
 /* A line was not applied, so the next run must not take it for an old one. Without an earlier list
- * it may have been old, and keeps its hash. */
-static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
+ * it may have been old, and keeps its hash. So does one that a later run has edited again. */
+static void take_back(void *arg, const char *hub, const char *id, struct ph_line_hashes hashes)
 {
     struct ph_configuration *configuration = arg;
+    uint64_t applied = hashes.applied;
     pthread_mutex_lock(&configuration->lock);
     struct ph_named_line *line = find(configuration, hub, id);
-    if (line && (applied > PH_APPLIED_ENDED || applied == PH_APPLIED_GONE)) {
+    if (line && line->hash == hashes.asked &&
+        (applied > PH_APPLIED_ENDED || applied == PH_APPLIED_GONE)) {
         line->hash = applied == PH_APPLIED_GONE ? PH_NAMED_AGAIN : applied;
         configuration->unsaved = true;
     }
@@ -639,7 +641,7 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
         if (rc == 0)
             rc = ph_ids_add(&group, id, length);
         else
-            take_back(configuration, hub, id, before);
+            take_back(configuration, hub, id, (struct ph_line_hashes){hash, before});
     }
     if (rc == 0)
         rc = start_group(configuration, session, &group, spec, applied);

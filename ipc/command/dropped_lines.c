@@ -70,13 +70,14 @@ static void add_gone(struct ph_configuration *configuration, struct ph_session *
         give_up(configuration, line);
 }
 
-/* If the hub refuses, the lines stay in the list, so that the next run tries again. */
+/* If the hub refuses, or the node ends while a lock may hold the stop, the lines stay in the list,
+ * so that the next run tries again. */
 static int stop_children(struct ph_configuration *configuration, struct ph_session *session,
                          struct ph_hub *hub, struct gone gone, struct ph_ids *ids)
 {
     bool refused;
     int rc = ph_gone_stop(session, hub, ids, &refused);
-    for (size_t i = 0; i < gone.count && !refused; i++)
+    for (size_t i = 0; i < gone.count && !refused && rc != PH_ECANCELED; i++)
         if (gone.list[i]->ends)
             give_up(configuration, gone.list[i]);
     if (refused)

@@ -38,11 +38,11 @@ struct ph_line_start {
     bool locked;    /* a lock held its request when the run ended */
     char hub[PH_NAME_MAX + 1];
     struct ph_ids ids; /* a copy, for a refusal of all */
-    uint64_t applied;
+    struct ph_line_hashes hashes;
 };
 
 static struct ph_line_start *append(struct ph_line_starts *starts, const struct ph_session *session,
-                                    const struct ph_start_options *options)
+                                    struct ph_line_hashes hashes)
 {
     struct ph_line_start *start = ph_alloc(sizeof *start);
     const struct ph_word *word = &session->statement->words[0];
@@ -51,10 +51,15 @@ static struct ph_line_start *append(struct ph_line_starts *starts, const struct 
     start->column = word->column;
     start->tolerated = session->statement->tolerated;
     snprintf(start->hub, sizeof start->hub, "%s", ph_hub_name(session->hub));
-    start->applied = options->applied;
+    start->hashes = hashes;
     *(starts->last ? &starts->last->next : &starts->first) = start;
     starts->last = start;
     return start;
+}
+
+static struct ph_line_hashes hashes_of(struct ph_spec *spec, const struct ph_start_options *options)
+{
+    return (struct ph_line_hashes){.asked = ph_spec_hash(spec), .applied = options->applied};
 }
 
 static struct ph_ids copy_ids(const struct ph_ids *ids)
@@ -77,18 +82,18 @@ static void hold(struct ph_line_starts *starts, struct ph_session *session, stru
     };
     ph_host_get(ph_host_of(held->hub));
     *ids = (struct ph_ids){0};
-    append(starts, session, options)->held = held;
+    append(starts, session, hashes_of(spec, options))->held = held;
     starts->last->ids = copy_ids(&held->ids);
     if (!starts->first_held)
         starts->first_held = starts->last;
 }
 
 static void tell_all_refused(const struct ph_line_starts *starts, const char *hub,
-                             const struct ph_ids *ids, uint64_t applied)
+                             const struct ph_ids *ids, struct ph_line_hashes hashes)
 {
     size_t cursor = 0;
     for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));)
-        starts->refused(starts->arg, hub, id, applied);
+        starts->refused(starts->arg, hub, id, hashes);
 }
 
 int ph_line_starts_add(struct ph_line_starts *starts, struct ph_session *session,
@@ -105,11 +110,11 @@ int ph_line_starts_add(struct ph_line_starts *starts, struct ph_session *session
     int rc = ph_start(session->hub, ids, spec, options, &op, &error);
     ph_ids_fini(ids);
     if (rc < 0) {
-        tell_all_refused(starts, ph_hub_name(session->hub), &copy, options->applied);
+        tell_all_refused(starts, ph_hub_name(session->hub), &copy, hashes_of(spec, options));
         ph_ids_fini(&copy);
         return ph_session_refuse(session, NULL, rc, &error);
     }
-    append(starts, session, options)->op = op;
+    append(starts, session, hashes_of(spec, options))->op = op;
     starts->last->ids = copy;
     return 0;
 }
@@ -310,11 +315,11 @@ static void tell_failed(const struct ph_line_starts *starts, const struct ph_lin
 {
     const struct ph_op_result *result = start->op ? ph_op_result(start->op) : NULL;
     if (!result || (!result->failure_count && result->changed + result->same < start->ids.count))
-        tell_all_refused(starts, start->hub, &start->ids, start->applied);
+        tell_all_refused(starts, start->hub, &start->ids, start->hashes);
     for (size_t i = 0; result && i < result->failure_count; i++) {
         int code = result->failures[i].code;
         if (ph_error_class(code) == PH_CLASS_REFUSED && code != PH_ESUPERSEDED)
-            starts->refused(starts->arg, start->hub, result->failures[i].id, start->applied);
+            starts->refused(starts->arg, start->hub, result->failures[i].id, start->hashes);
     }
 }
 
@@ -327,22 +332,19 @@ static void destroy(struct ph_line_start *start)
     ph_free(start);
 }
 
-enum moment { BEFORE_RUN, AMID_RUN, AT_END };
-
-/* Forgets the requests that no lock holds any more, and at the end all. Takes back the lines that
- * were refused since, or will never begin: the latest first, so that the oldest `applied` stays.
- * Amid a run a line may have been requested anew. */
-static void review_locked(struct ph_line_starts *starts, enum moment moment)
+/* Forgets the requests that no lock holds any more, and with `ends` all. Takes back the lines that
+ * were refused since, or will never begin: the latest first, so that the oldest `applied` stays. */
+static void review_locked(struct ph_line_starts *starts, bool ends)
 {
     for (struct ph_line_start **link = &starts->locked, *start; (start = *link);) {
         bool begun = has_begun(start), done = ph_op_wait(start->op, 0, NULL) == 0;
-        if (!begun && !done && moment != AT_END) {
+        if (!begun && !done && !ends) {
             link = &start->next;
             continue;
         }
         if (!begun && !done)
-            tell_all_refused(starts, start->hub, &start->ids, start->applied);
-        else if (done && moment != AMID_RUN && refusal_of(ph_op_result(start->op)))
+            tell_all_refused(starts, start->hub, &start->ids, start->hashes);
+        else if (done && refusal_of(ph_op_result(start->op)))
             tell_failed(starts, start);
         *link = start->next;
         destroy(start);
@@ -351,14 +353,14 @@ static void review_locked(struct ph_line_starts *starts, enum moment moment)
 
 void ph_line_starts_review_locked(struct ph_line_starts *starts)
 {
-    review_locked(starts, BEFORE_RUN);
+    review_locked(starts, false);
 }
 
 int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session)
 {
     char told[PH_NAME_MAX + 1] = "";
     int refusal = 0;
-    review_locked(starts, AMID_RUN);
+    review_locked(starts, false);
     ph_line_starts_release(starts);
     uint64_t until_ms = ph_now_ms() + SETTLE_MS;
     while (starts->first) {
@@ -382,5 +384,5 @@ int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session
 
 void ph_line_starts_drop_locked(struct ph_line_starts *starts)
 {
-    review_locked(starts, AT_END);
+    review_locked(starts, true);
 }

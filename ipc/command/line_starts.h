@@ -14,13 +14,18 @@
 
 #include "ipc/command/session.h"
 
+struct ph_line_hashes {
+    uint64_t asked;   /* of the spec */
+    uint64_t applied; /* as in the options of the request */
+};
+
 /* Begins with all zero but `refused` and `arg`. */
 struct ph_line_starts {
     struct ph_line_start *first, *last;
     struct ph_line_start *first_held;
     struct ph_line_start *locked; /* of earlier runs, which a lock has held; the latest first */
-    /* Is told the children whose line the hub has not taken, with the `applied` of the request. */
-    void (*refused)(void *arg, const char *hub, const char *id, uint64_t applied);
+    /* Is told the children whose line the hub has not taken, with the hashes of its request. */
+    void (*refused)(void *arg, const char *hub, const char *id, struct ph_line_hashes);
     void *arg;
 };
 
