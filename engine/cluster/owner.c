@@ -159,15 +159,17 @@ static bool waits_in_place(const struct ph_placement *at, const struct ph_spec *
            (!spec->after && reason && strncmp(reason, PH_WAITS_FOR, strlen(PH_WAITS_FOR)) == 0);
 }
 
-/* The node on which the child has begun, or waits in place, if it may stay there. */
+/* The node on which the child has begun, or waits in place, if it may stay there. Waiting counts
+ * only against the balancer, not against a replica that could take over. */
 static uint16_t staying_holder(const struct ph_members *members, const struct ph_entry *entry,
-                               const struct ph_spec *spec)
+                               const struct ph_spec *spec, bool balances)
 {
     enum ph_state state;
     const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
     bool began = at && state != PH_STATE_UNKNOWN &&
                  (atomic_load_explicit(&at->instance, memory_order_relaxed) > 0 ||
-                  (state == PH_STATE_BACKOFF && spec && waits_in_place(at, spec)));
+                  (balances && state == PH_STATE_BACKOFF && waits_in_place(at, spec) &&
+                   ph_replica_heir_rcu(members, entry) == PH_NO_MEMBER));
     for (uint32_t i = 0; began && i < members->owners.count; i++)
         if (members->owner_slot[i] == at->member &&
             ph_member_may_run(&members->list[at->member], spec, entry))
@@ -220,7 +222,7 @@ uint16_t ph_members_steered_owner(const struct ph_members *members, const struct
                          : PH_NO_MEMBER;
     bool fixed = owner != PH_NO_MEMBER || ph_entry_spread_to(entry);
     first = owner == PH_NO_MEMBER ? first : owner;
-    owner = staying_holder(members, entry, spec);
+    owner = staying_holder(members, entry, spec, balances);
     if (owner != PH_NO_MEMBER)
         return balances || is_one_of_equals(members, entry, first, owner) ? owner : first;
     if (fixed && ph_spread_holder(members, entry) != PH_NO_MEMBER)
