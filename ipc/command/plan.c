@@ -137,14 +137,16 @@ static void note_replicas(struct planner *planner, const struct ph_entry *entry,
     planner->plan->thinned += gain < 0;
 }
 
-/* A child that was given up only goes when its node is emptied. */
+/* A child that was given up stays, unless its node is emptied, or cannot or may not run it. */
 static bool stays_failed(const struct planner *planner, const struct ph_entry *entry)
 {
     enum ph_state state;
     const struct ph_placement *at =
         entry ? ph_entry_shown_rcu(planner->before, entry, &state) : NULL;
     return at && state == PH_STATE_FAILED && at->member != planner->emptied &&
-           !ph_entry_unfit_rcu(entry, at->member);
+           !ph_entry_unfit_rcu(entry, at->member) &&
+           (!planner->before->has_traits || !ph_entry_spec_rcu(entry) ||
+            ph_member_may_run(&planner->before->list[at->member], ph_entry_spec_rcu(entry), NULL));
 }
 
 static void note_move(struct planner *planner, const char *id, const struct ph_entry *entry,
