@@ -57,7 +57,7 @@ void ph_rivals_load(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *
 {
     const struct ph_spec *spec = ph_child_spec_rcu(ph_entry_child(entry));
     entry->goes_on = entry->has_state = true;
-    if (state->data && (ph_hub_guides(hub, spec) || spec->after ||
+    if (state->data && (ph_hub_checks_place(hub, spec) || spec->after ||
                         ph_hooks_wanted(hub, PH_HOOK_CHILD_DATA_ALTER))) {
         /* It may have to wait for its node or for other children, also by options that it gets
          * while the hooks run, and be moved meanwhile. */

@@ -607,7 +607,7 @@ static bool has_to_move(const struct ph_hub *hub, const struct ph_entry *entry,
     if (placed.state != PH_STATE_BACKOFF || owner == other->member || owner == PH_NO_MEMBER)
         return false;
     return (owner == 0 && ph_entry_unfit_rcu(entry, other->member)) ||
-           (ph_hub_guides(hub, spec) &&
+           ((ph_hub_guides(hub, spec) || (ph_spec_is_job(spec) && ph_entry_pin(entry))) &&
             (!placed.instance || !ph_member_may_run(&holder->info, spec, NULL)));
 }
 

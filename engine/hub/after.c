@@ -133,7 +133,7 @@ static bool recovery_holds(struct ph_hub *hub, const struct ph_child *child)
     if (hub->watch->arrives(child))
         return hub->watch->is_placed(child);
     struct ph_text why = PH_TEXT_INIT;
-    bool goes = ph_hub_guides(hub, ph_child_spec_rcu(child)) &&
+    bool goes = ph_hub_checks_place(hub, ph_child_spec_rcu(child)) &&
                 hub->watch->fitting(hub, child, &why) == PH_FITS_ELSEWHERE;
     ph_text_fini(&why);
     return !goes;

@@ -598,12 +598,6 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
-/* A pin may name another node for a job, and a move would make its run begin twice. */
-static bool may_belong_elsewhere(const struct ph_hub *hub, const struct ph_spec *spec)
-{
-    return ph_hub_guides(hub, spec) || ph_spec_is_job(spec);
-}
-
 /* The place comes last, so that a child is only handed on when it could start. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
@@ -615,8 +609,7 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
         leave_queue(hub, child->supervision); /* also if it goes on waiting, for something else */
     }
     if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||
-        (may_belong_elsewhere(hub, ph_child_spec_rcu(child)) &&
-         has_to_wait_for_place(hub, child))) {
+        (ph_hub_checks_place(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child))) {
         if (has_socket) /* it may wait for the child that is to take its former port */
             ph_child_order(child, (struct ph_order){.type = PH_ORDER_UPDATE});
         return;

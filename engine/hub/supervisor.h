@@ -93,6 +93,13 @@ static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec 
            hub->options.redundancy != PH_REDUNDANCY_SINGLE || hub->strategies.distribution;
 }
 
+/* May the child have to wait for its node before it starts? So may a job, which a pin can place:
+ * a move would make its run begin twice. */
+static inline bool ph_hub_checks_place(const struct ph_hub *hub, const struct ph_spec *spec)
+{
+    return ph_hub_guides(hub, spec) || ph_spec_is_job(spec);
+}
+
 /* Does the child wait, without an instance, for a node that its rules allow? */
 bool ph_super_is_barred(const struct ph_child *);
 /* Does a job of this node wait for the child? */

@@ -109,6 +109,22 @@ static void retained_state_outlasts_only_edits(void **state)
     }
 }
 
+/* Its pin makes a job wait on the source for its node, so the state has to wait with it. */
+static void retained_state_follows_a_pinned_job(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "hot.retention=1m");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "y", "restart=transient"), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "y", "n2", PH_MOVE_HOT), 5000), 0);
+    fc_kill(c, 1, true);
+    fc_begin(c, 1, "hot.retention=1m");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "y"), 1);
+    assert_born_on_first(c);
+    fc_destroy(c);
+}
+
 /* The primary cannot save any more, so the replica has only the state from before the edit. */
 static void streamed_state_outlasts_an_edit(void **state)
 {
@@ -190,6 +206,7 @@ int main(void)
         cmocka_unit_test(elder_wins_against_a_node_that_missed_a_replacement),
         cmocka_unit_test(start_of_an_edited_child_is_no_edit),
         cmocka_unit_test(retained_state_outlasts_only_edits),
+        cmocka_unit_test(retained_state_follows_a_pinned_job),
         cmocka_unit_test(streamed_state_outlasts_an_edit),
         cmocka_unit_test(line_adopts_an_equal_child),
         cmocka_unit_test(adoption_undoes_no_stop_beyond_a_partition),
