@@ -12,9 +12,10 @@ has_gap()
     has "^\{\"t\":\"gap\",\"lost\":$1\}$" "$DIR/out"
 }
 
-node n1 --listen 'tcp://127.0.0.1:*'
+# Under ThreadSanitizer a node of a busy machine has been silent for over 3 s in the mass start below.
+node n1 --listen 'tcp://127.0.0.1:*' --dead-after 15s
 seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
-node n2 --listen 'tcp://127.0.0.1:*' --join "$seed"
+node n2 --listen 'tcp://127.0.0.1:*' --join "$seed" --dead-after 15s
 n2=$LAST
 expect_code 0 on n1 'wait nodes = 2' 'wait settled' 'start bad module=crash max_restarts=0 on=n2' \
     'send bad crash' 'wait failed = 1'
