@@ -291,7 +291,7 @@ static void a_flood_does_not_starve_others(void **state)
     place_init(&flood, *state);
     place_init(&other, *state);
     LAUNCH(&flood, "--", "yes");
-    assert_true(eventually(has_flooded, &flood, SOON_MS));
+    assert_true(eventually(has_flooded, &flood, 6 * SOON_MS)); /* slow under ThreadSanitizer */
     for (int i = 0; i < 5; i++) {
         LAUNCH(&other, "--", "echo", "hello");
         place_await_down(&other);
