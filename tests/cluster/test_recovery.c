@@ -242,6 +242,71 @@ static void pinned_primary_passes_a_held_replica(void **state)
     fc_destroy(c);
 }
 
+/* The node of the hash creates it, and its own recovery must not hold it. */
+static void pinned_job_passes_the_recovery_of_its_starter(void **state)
+{
+    (void)state;
+    struct service service = {.up = true};
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    for (unsigned node = 0; node < 2; node++)
+        fc_add(c, node);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", "restart=temporary"), 2000), 0);
+    unsigned pinned = 1 - (unsigned)fc_where(c, "job");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "job", pinned ? "n2" : "n1"), 5000), 0);
+    fc_run(c, 1000);
+    for (unsigned node = 0; node < 2; node++)
+        fc_kill(c, node, true);
+    for (unsigned node = 0; node < 2; node++)
+        fc_begin(c, node, "recovery.wait=10m");
+    fc_listen(c, pinned, "pre_recovery", probe, &service);
+    fc_link_all(c);
+    fc_run(c, 30000);
+    assert_int_equal(c->nodes[pinned]->starts, 1);
+    fc_destroy(c);
+}
+
+/* The replicas come up only after a node in its recovery has taken their primaries over. */
+static void replica_takes_over_from_a_held_primary(void **state)
+{
+    (void)state;
+    static const char *const distributions[] = {"hash", "balancer"};
+    for (unsigned i = 0; i < 2; i++) {
+        char options[128];
+        snprintf(options, sizeof options,
+                 "recovery.wait=10m redundancy=replica replica.factor=3 distribution=%s",
+                 distributions[i]);
+        struct fake_cluster *c = fc_create_settled(1, options);
+        struct service service = {.up = true};
+        fc_listen(c, 0, "pre_recovery", probe, &service);
+        fc_start_many(c, 12, "");
+        for (unsigned node = 1; node < 3; node++)
+            fc_begin(c, node, options);
+        fc_listen(c, 1, "pre_recovery", probe, &service);
+        c->nodes[1]->slow = true;
+        fc_link_all(c);
+        fc_run(c, 5000);
+        fc_kill(c, 0, true);
+        fc_run(c, 5000);
+        c->nodes[1]->slow = false;
+        bool comes_up[12];
+        unsigned held = 0;
+        for (unsigned k = 0; k < 12; k++) {
+            comes_up[k] = fake_state(fc_hub(c, 1), fc_id(k + 1)) == PH_STATE_STARTING;
+            const struct ph_child *other = fake_child(fc_hub(c, 2), fc_id(k + 1));
+            held += comes_up[k] && other && !ph_child_is_replica(other);
+            if (comes_up[k])
+                fake_up(fc_hub(c, 1), fc_id(k + 1));
+        }
+        assert_true(held > 0);
+        fc_run(c, 10000);
+        for (unsigned k = 0; k < 12; k++)
+            assert_true(!comes_up[k] || fc_where(c, fc_id(k + 1)) == 1);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +322,8 @@ int main(void)
         cmocka_unit_test(option_of_the_joined_hub_holds_too),
         cmocka_unit_test(primaries_wait_for_held_replicas),
         cmocka_unit_test(pinned_primary_passes_a_held_replica),
+        cmocka_unit_test(pinned_job_passes_the_recovery_of_its_starter),
+        cmocka_unit_test(replica_takes_over_from_a_held_primary),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
