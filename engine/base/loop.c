@@ -32,6 +32,7 @@ int ph_loop_add(struct ph_loop *loop, struct ph_source *source, int fd, uint32_t
         return rc;
     }
     source->fd = fd;
+    source->round = 0;
     return 0;
 }
 
@@ -158,20 +159,39 @@ static int wait_time(const struct ph_loop *loop, uint64_t now_ms, int timeout_ms
     return left_ms > 60000 ? 60000 : (int)left_ms;
 }
 
+/* Returns true if that ends the round. epoll puts a source that it has reported behind all other
+ * ready ones, so those have had their turn when it comes again. */
+static bool call_sources(struct ph_loop *loop, const struct epoll_event *events, int count)
+{
+    bool ends = count < PH_LOOP_BATCH;
+    for (int i = 0; i < count; i++) {
+        struct ph_source *source = events[i].data.ptr;
+        ends |= source->round == loop->round;
+        source->round = loop->round;
+        if (source->fd >= 0)
+            source->ready(source, events[i].events);
+    }
+    return ends;
+}
+
 void ph_loop_turn(struct ph_loop *loop, int timeout_ms)
 {
     struct epoll_event events[PH_LOOP_BATCH];
     uint64_t began_ms = ph_now_ms();
+    if (!loop->round_ms) {
+        loop->round_ms = began_ms;
+        loop->round++;
+    }
     int count =
         epoll_wait(loop->epoll, events, PH_LOOP_BATCH, wait_time(loop, began_ms, timeout_ms));
     bool interrupted = count < 0 && errno == EINTR;
     uint64_t woke_ms = ph_now_ms();
-    for (int i = 0; i < count; i++) {
-        struct ph_source *source = events[i].data.ptr;
-        if (source->fd >= 0)
-            source->ready(source, events[i].events);
-    }
+    bool round_ends = call_sources(loop, events, count);
     look_for_stall(loop, woke_ms, interrupted);
-    /* An alarm that became due later rings in the next turn, when what came meanwhile is read. */
-    ring_alarms(loop, count > 0 ? began_ms : woke_ms);
+    if (!round_ends)
+        return;
+    /* An alarm that became due later rings in the next round, when what came meanwhile is read. */
+    uint64_t until_ms = count > 0 ? loop->round_ms : woke_ms;
+    loop->round_ms = 0;
+    ring_alarms(loop, until_ms);
 }

@@ -7,6 +7,9 @@
  * source has to wait for long. After ph_loop_remove a source is not called any more, but its memory
  * must remain valid until the turn has ended.
  *
+ * A round is one turn, or as many as it takes to call each ready source. Alarms ring at its end, so
+ * that no answer is taken for missing while it lies unread.
+ *
  * Alarms are few, and most are postponed again and again (watchdogs). So they are an unsorted list,
  * which is searched only when the earliest known deadline has passed.
  *
@@ -24,7 +27,8 @@
 enum { PH_LOOP_BATCH = 128 };
 
 struct ph_source {
-    int fd; /* -1: none */
+    int fd;         /* -1: none */
+    uint32_t round; /* the last one in which it was called */
     void (*ready)(struct ph_source *, uint32_t events);
 };
 
@@ -41,6 +45,8 @@ struct ph_loop {
     struct ph_alarm *alarms;
     uint64_t next_ms;  /* no alarm is due before this time */
     uint64_t stall_ms; /* when the last stall was allowed for */
+    uint64_t round_ms; /* when the present round began; 0: with the next turn */
+    uint32_t round;    /* its number */
 };
 
 PH_MUST_CHECK int ph_loop_init(struct ph_loop *);

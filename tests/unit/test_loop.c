@@ -126,6 +126,46 @@ static void stall_in_a_handler_blames_nobody(void **state)
     }
 }
 
+struct crowd {
+    struct ph_loop loop;
+    struct ph_alarm alarm;
+    unsigned heard;
+    struct talker {
+        struct ph_source source;
+        struct crowd *crowd;
+        bool heard;
+    } talkers[2 * PH_LOOP_BATCH + 1];
+};
+
+static void hear(struct ph_source *source, uint32_t events)
+{
+    struct talker *talker = ph_container_of(source, struct talker, source);
+    (void)events;
+    talker->crowd->heard += !talker->heard;
+    talker->heard = true;
+}
+
+/* More sources than a turn takes are always ready. They delay the alarm by one round, no more. */
+static void alarm_rings_when_all_ready_sources_are_read(void **state)
+{
+    (void)state;
+    struct crowd crowd = {.alarm.ring = ring};
+    assert_int_equal(ph_loop_init(&crowd.loop), 0);
+    for (size_t i = 0; i < PH_COUNT_OF(crowd.talkers); i++) {
+        struct talker *talker = &crowd.talkers[i];
+        *talker = (struct talker){.source.ready = hear, .crowd = &crowd};
+        assert_int_equal(ph_loop_add(&crowd.loop, &talker->source, eventfd(1, 0), EPOLLIN), 0);
+    }
+    ph_alarm_set(&crowd.loop, &crowd.alarm, ph_now_ms());
+    for (unsigned turn = 0; turn < 3 && crowd.alarm.link; turn++)
+        ph_loop_turn(&crowd.loop, 0);
+    assert_null(crowd.alarm.link);
+    assert_int_equal(crowd.heard, PH_COUNT_OF(crowd.talkers));
+    for (size_t i = 0; i < PH_COUNT_OF(crowd.talkers); i++)
+        ph_loop_remove(&crowd.loop, &crowd.talkers[i].source);
+    ph_loop_fini(&crowd.loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +173,7 @@ int main(void)
         cmocka_unit_test(interrupted_wait_is_a_stall),
         cmocka_unit_test(one_stall_counts_once),
         cmocka_unit_test(stall_in_a_handler_blames_nobody),
+        cmocka_unit_test(alarm_rings_when_all_ready_sources_are_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -342,7 +342,8 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
         return;
     }
     process->stage = PH_PROCESS_CLOSES;
-    ph_alarm_set(&process->monitor->loop, &process->closing, ph_now_ms() + PH_PROCESS_CLOSE_MS);
+    ph_alarm_limit(&process->monitor->loop, &process->closing, PH_PROCESS_CLOSE_MS,
+                   PH_PROCESS_CLOSE_MS);
 }
 
 static void before_end(struct ph_spawn *spawn)
