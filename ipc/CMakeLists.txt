@@ -22,6 +22,7 @@ add_library(ph_ipc STATIC
   command/client.c
   command/command.c
   command/command_activity.c
+  command/command_check.c
   command/command_child.c
   command/command_children.c
   command/command_cluster.c

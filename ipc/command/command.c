@@ -4,6 +4,7 @@
 #include <limits.h>
 
 #include "engine/base/base.h"
+#include "ipc/command/command_check.h"
 #include "ipc/command/command_result.h"
 #include "ipc/command/command_watch.h"
 #include "ipc/command/condition.h"
@@ -61,6 +62,7 @@ const struct ph_command ph_commands[] = {
         .min = 1,
         .max = UINT_MAX,
         .options = {OPTION(UINT, "at_a_time"), WAIT, TIMEOUT, REQUEST},
+        .check = ph_check_restart,
         .run = ph_command_restart,
     },
     {
@@ -145,6 +147,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_TARGET | PH_COMMAND_ACTS,
         .min = 2,
         .max = UINT_MAX,
+        .check = ph_check_signal,
         .run = ph_command_signal,
     },
     {
@@ -262,6 +265,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_KEYS,
         .min = 1,
         .max = 1,
+        .check = ph_check_hub_create,
         .run = ph_command_hub_create,
     },
     {
@@ -271,6 +275,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_KEYS,
         .max = 1,
         .options = {TIMEOUT},
+        .check = ph_check_hub_set,
         .run = ph_command_hub_set,
     },
     {
@@ -363,6 +368,7 @@ const struct ph_command ph_commands[] = {
         .min = 3,
         .max = UINT_MAX,
         .options = {CHOICE("mode", "hot|cold"), WAIT, TIMEOUT, REQUEST},
+        .check = ph_check_migrate,
         .run = ph_command_migrate,
     },
     {
@@ -412,6 +418,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_TARGET | PH_COMMAND_ACTS | PH_COMMAND_READS_BARE,
         .max = UINT_MAX,
         .options = {TIMEOUT},
+        .check = ph_check_migrations,
         .run = ph_command_migrations,
     },
     {
@@ -429,6 +436,7 @@ const struct ph_command ph_commands[] = {
         .min = 1,
         .max = 1,
         .options = {OPTION(TEXT, "node")},
+        .check = ph_check_conflict_show,
         .run = ph_command_conflict_show,
     },
     {
@@ -438,6 +446,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_ACTS,
         .min = 1,
         .max = 1,
+        .check = ph_check_conflict_drop,
         .run = ph_command_conflict_drop,
     },
     {
@@ -508,6 +517,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_HUB | PH_COMMAND_ACTS | PH_COMMAND_READS_BARE,
         .max = 2,
         .options = {TIMEOUT},
+        .check = ph_check_quorum,
         .run = ph_command_quorum,
     },
     {
@@ -521,6 +531,7 @@ const struct ph_command ph_commands[] = {
                     OPTION(DURATION, "for"),
                     OPTION(TEXT, "reason"),
                     OPTION(FLAG, "discard")},
+        .check = ph_check_lock,
         .run = ph_command_lock,
     },
     {
@@ -575,6 +586,7 @@ const struct ph_command ph_commands[] = {
         .min = 1,
         .max = 1,
         .options = {OPTION(TEXT, "exec"), OPTION(TEXT, "priority"), OPTION(TEXT, "id"), TIMEOUT},
+        .check = ph_check_hook_add,
         .run = ph_command_hook_add,
     },
     {

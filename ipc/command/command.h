@@ -75,6 +75,9 @@ enum {
  * ph_session_error. */
 typedef int ph_command_fn(struct ph_session *, const struct ph_args *);
 
+/* Checks the values of a statement without variables. Returns 0 or PH_EUSAGE. */
+typedef int ph_command_check_fn(const struct ph_args *, struct ph_script_error *);
+
 struct ph_command {
     const char *name;    /* one or two words: "status", "hub create" */
     const char *usage;   /* "stop TARGET" */
@@ -84,8 +87,9 @@ struct ph_command {
     unsigned min, max; /* limits of the positional words; 0 and 0: none; UINT_MAX: any */
     struct ph_option options[PH_OPTIONS_MAX];
     const struct ph_resolver
-        *resolver;      /* fields of EXPR; NULL: those of conditions, or of a child for `where` */
-    ph_command_fn *run; /* NULL for client commands, which run.c finds by name */
+        *resolver; /* fields of EXPR; NULL: those of conditions, or of a child for `where` */
+    ph_command_check_fn *check; /* may be NULL; see command_check.h */
+    ph_command_fn *run;         /* NULL for client commands, which run.c finds by name */
 };
 
 /* The arguments of a statement. */

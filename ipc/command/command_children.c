@@ -376,10 +376,7 @@ int ph_command_restart(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_ids ids = {0};
     uint64_t at_a_time = 0;
-    bool in_turn = ph_args_number(args, "at_a_time", &at_a_time);
-    if (in_turn && (at_a_time == 0 || at_a_time > UINT32_MAX))
-        return ph_session_error(session, ph_args_value(args, "at_a_time"), PH_EUSAGE,
-                                "use a number from 1 on");
+    ph_args_number(args, "at_a_time", &at_a_time);
     struct ph_return how = {.verb = PH_EVENT_RESTART, .at_a_time = (uint32_t)at_a_time};
     int rc = select_up(session, args, &ids, &how);
     if (rc == 0)
@@ -401,11 +398,9 @@ int ph_command_signal(struct ph_session *session, const struct ph_args *args)
     struct ph_ids ids = {0};
     struct ph_op *op = NULL;
     int number;
-    if (ph_signal_parse(name->text, &number) < 0)
-        return ph_session_error(session, name, PH_EUSAGE,
-                                "'%s' is no signal: TERM, KILL, HUP, USR1, … or a number",
-                                name->text);
-    int rc = ph_session_targets(session, args, args->word_count - 1, &hub, &ids);
+    int rc = ph_signal_parse(name->text, &number);
+    if (rc == 0)
+        rc = ph_session_targets(session, args, args->word_count - 1, &hub, &ids);
     if (rc < 0)
         return rc;
     rc = ph_signal(hub, &ids, number, &op);

@@ -323,13 +323,8 @@ static int reset_quorum(struct ph_session *session, const struct ph_args *args, 
 {
     uint64_t size = 0;
     struct ph_op *op;
-    const struct ph_word *word = args->words[0];
-    if (strcmp(word->text, "reset") != 0)
-        return ph_session_error(session, word, PH_EUSAGE, "quorum, or quorum reset [N]");
-    if (args->word_count > 1 &&
-        (!ph_parse_uint(args->words[1]->text, PH_MEMBERS_MAX, &size) || size == 0))
-        return ph_session_error(session, args->words[1], PH_EUSAGE,
-                                "quorum reset: a number of nodes from 1 to %d", PH_MEMBERS_MAX);
+    if (args->word_count > 1)
+        size = strtoull(args->words[1]->text, NULL, 10);
     if (!ph_hub_directory(hub))
         return ph_session_error(session, NULL, PH_EREFUSED,
                                 "this node has no links: it is always a quorum of its own");

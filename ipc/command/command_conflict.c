@@ -150,24 +150,20 @@ static int show(struct ph_session *session, struct ph_hub *hub, const struct ph_
     return rc;
 }
 
-static int read_number(struct ph_session *session, const struct ph_word *word, uint64_t *number)
+/* 0 for `all`. */
+static uint64_t number_of(const struct ph_word *word)
 {
-    if (ph_parse_uint(word->text, UINT64_MAX, number) && *number)
-        return 0;
-    return ph_session_error(session, word, PH_EUSAGE,
-                            "'%s' is no number of a conflict; `conflicts` lists them", word->text);
+    uint64_t number;
+    return ph_parse_uint(word->text, UINT64_MAX, &number) ? number : 0;
 }
 
 int ph_command_conflict_show(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_word *word = args->words[0];
     struct ph_hub *hub;
-    uint64_t number;
     bool here;
-    int rc = read_number(session, word, &number);
-    if (rc == 0)
-        rc = find_hub(session, args, &hub, &here);
-    return rc < 0 || !here ? rc : show(session, hub, word, number);
+    int rc = find_hub(session, args, &hub, &here);
+    return rc < 0 || !here ? rc : show(session, hub, word, number_of(word));
 }
 
 /* ---- conflict drop -------------------------------------------------------------------------- */
@@ -177,12 +173,9 @@ int ph_command_conflict_drop(struct ph_session *session, const struct ph_args *a
     const struct ph_word *word = args->words[0];
     struct ph_hub *hub;
     struct ph_op *op = NULL;
-    uint64_t number = 0;
-    int rc = ph_word_is(word, "all") ? 0 : read_number(session, word, &number);
-    if (rc == 0)
-        rc = ph_session_hub(session, &hub);
+    int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;
-    rc = ph_conflict_drop(hub, number, &op);
+    rc = ph_conflict_drop(hub, number_of(word), &op);
     return ph_session_outcome(session, word, rc, op, "dropped", UINT64_MAX);
 }

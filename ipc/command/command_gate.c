@@ -41,12 +41,8 @@ int ph_command_lock(struct ph_session *session, const struct ph_args *args)
     struct ph_hub *hub = session->hub;
     struct ph_op *op;
     uint64_t priority = PH_PRIORITY_LOCKED, for_ms = 0;
-    if (ph_args_number(args, "priority", &priority) && priority == 0)
-        return ph_session_error(session, ph_args_value(args, "priority"), PH_EUSAGE,
-                                "priority=0 would hold nothing: 1 to 100");
-    if (ph_args_number(args, "for", &for_ms) && for_ms == 0)
-        return ph_session_error(session, ph_args_value(args, "for"), PH_EUSAGE,
-                                "for=0 would end at once: a duration like for=60s");
+    ph_args_number(args, "priority", &priority);
+    ph_args_number(args, "for", &for_ms);
     const char *reason = ph_args_text(args, "reason");
     struct ph_lock_options options = {
         .name = ph_args_text(args, "name"),

@@ -1,7 +1,6 @@
 /* The commands hooks, hook add and hook remove. */
 #include "ipc/command/command_watch.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "engine/base/base.h"
@@ -10,6 +9,7 @@
 #include "engine/base/op.h"
 #include "engine/hub/hooks.h"
 #include "engine/node/node.h"
+#include "ipc/command/command_check.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/handlers.h"
 
@@ -55,21 +55,6 @@ static void note_near_hook(struct ph_session *session, const char *name)
                         name, nearest.word);
 }
 
-static int parse_priority(struct ph_session *session, const struct ph_args *args, int *priority)
-{
-    const char *text = ph_args_text(args, "priority");
-    char *end;
-    *priority = 0;
-    if (!text)
-        return 0;
-    long number = strtol(text, &end, 10);
-    if (!*text || *end || number < -1000000 || number > 1000000)
-        return ph_session_error(session, ph_args_value(args, "priority"), PH_EUSAGE,
-                                "priority=%s: a whole number from -1000000 to 1000000", text);
-    *priority = (int)number;
-    return 0;
-}
-
 static int add_hook(struct ph_session *session, struct ph_hub *hub,
                     const struct ph_hook_options *options)
 {
@@ -85,37 +70,18 @@ static int add_hook(struct ph_session *session, struct ph_hub *hub,
     return rc;
 }
 
-static int read_options(struct ph_session *session, const struct ph_args *args,
-                        struct ph_hook_options *options)
-{
-    struct ph_error error = {0};
-    *options = (struct ph_hook_options){
-        .hook = args->words[0]->text,
-        .id = ph_args_text(args, "id"),
-        .exec = ph_args_text(args, "exec"),
-    };
-    if (!options->exec)
-        return ph_session_error(session, NULL, PH_EUSAGE, "what to run? hook add %s exec=PATH",
-                                options->hook);
-    ph_args_number(args, "timeout", &options->timeout_ms);
-    int rc = parse_priority(session, args, &options->priority);
-    if (rc == 0 && (rc = ph_hook_check(options, &error)) < 0)
-        return ph_session_refuse(session, NULL, rc, &error);
-    return rc;
-}
-
 int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_hook_options options;
     struct ph_handlers handlers = {0};
-    int rc = read_options(session, args, &options);
+    struct ph_script_error ignored;
+    if (ph_read_hook_add(args, &options, &ignored) < 0)
+        return 0; /* the first pass of a configuration leaves this error to the second */
     if (session->place.looks) {
-        if (rc == 0)
-            ph_configuration_see_hook(session->place.lines, session, &options);
-        return session->place.again ? rc : 0; /* at the start a bad line only fails itself */
+        ph_configuration_see_hook(session->place.lines, session, &options);
+        return 0;
     }
-    if (rc == 0)
-        rc = ph_handlers_read(&handlers, session, session->hub);
+    int rc = ph_handlers_read(&handlers, session, session->hub);
     const struct ph_hook_options *same = rc ? NULL : ph_handlers_find(&handlers, &options, NULL);
     if (rc == 0 && (!same || session->place.configuration)) /* which has added it before */
         note_near_hook(session, options.hook);

@@ -390,9 +390,6 @@ int ph_command_hub_set(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_word *name = args->word_count ? args->words[0] : NULL;
     struct ph_hub *hub;
-    if (args->key_count == 0)
-        return ph_session_error(session, NULL, PH_EUSAGE,
-                                "hub set: say what, as KEY=VALUE; `config` lists the options");
     if (session->place.looks)
         return see_options(session, args, name);
     if (!name) {

@@ -11,6 +11,7 @@
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "ipc/command/command_check.h"
 #include "ipc/command/command_result.h"
 #include "ipc/command/move_wait.h"
 #include "ipc/command/subject.h"
@@ -41,16 +42,6 @@ static struct ph_op *unchanged(struct ph_hub *hub, const char *verb, struct ph_i
     return op;
 }
 
-static int check_migrate(struct ph_session *session, const struct ph_args *args,
-                         const struct ph_word **node)
-{
-    const struct ph_word *to = args->words[args->word_count - 2];
-    *node = args->words[args->word_count - 1];
-    if (!ph_word_is(to, "to"))
-        return ph_session_error(session, to, PH_EUSAGE, "write: %s", args->command->usage);
-    return 0;
-}
-
 static enum ph_move_mode mode_of(const struct ph_args *args)
 {
     const char *mode = ph_args_text(args, "mode");
@@ -61,14 +52,12 @@ static enum ph_move_mode mode_of(const struct ph_args *args)
 
 int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
 {
-    const struct ph_word *node;
+    const struct ph_word *node = args->words[args->word_count - 1];
     struct ph_hub *hub;
     struct ph_ids ids = {0};
     struct ph_op *op = NULL;
     struct ph_error error = {0};
-    int rc = check_migrate(session, args, &node);
-    if (rc == 0)
-        rc = ph_session_targets(session, args, args->word_count - 2, &hub, &ids);
+    int rc = ph_session_targets(session, args, args->word_count - 2, &hub, &ids);
     if (rc < 0)
         return rc;
     if (ph_hub_directory(hub))
@@ -199,18 +188,9 @@ static int retry_or_abort(struct ph_session *session, const struct ph_args *args
 
 static int change_moves(struct ph_session *session, const struct ph_args *args)
 {
-    static const char *const words[] = {"resume", "pause", "cancel", "retry", "abort"};
-    const struct ph_word *word = args->words[0];
-    unsigned order = 0;
-    while (order < PH_COUNT_OF(words) && strcmp(word->text, words[order]) != 0)
-        order++;
-    if (order > PH_MOVES_CANCEL && order < PH_COUNT_OF(words))
-        return retry_or_abort(session, args, order == PH_COUNT_OF(words) - 1);
-    if (order == PH_COUNT_OF(words) || args->word_count > 1 || args->expr)
-        return ph_session_error(session, word, PH_EUSAGE,
-                                "migrations, migrations pause|resume|cancel, or migrations "
-                                "retry|abort TARGET");
-    return order_moves(session, args, order);
+    unsigned verb = ph_migrations_verb(args);
+    return verb >= PH_MIGRATIONS_RETRY ? retry_or_abort(session, args, verb == PH_MIGRATIONS_ABORT)
+                                       : order_moves(session, args, verb);
 }
 
 int ph_command_migrations(struct ph_session *session, const struct ph_args *args)
@@ -218,10 +198,6 @@ int ph_command_migrations(struct ph_session *session, const struct ph_args *args
     struct ph_hub *hub;
     if (args->word_count)
         return change_moves(session, args);
-    if (args->expr)
-        return ph_session_error(
-            session, NULL, PH_EUSAGE,
-            "the list takes no condition: `where` is for migrations retry|abort");
     int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;

@@ -623,6 +623,7 @@ void ph_run_init(struct ph_run *run, struct ph_client *client, struct ph_sink *s
         .sink = sink,
         .form = form,
         .keep_going = keep_going,
+        .checks_values = !keep_going,
         .variables = ph_variables_create(),
         .waiter = ph_waiter_create(),
     };
@@ -659,21 +660,57 @@ int ph_script_check(const struct ph_script *script, struct ph_script_error *erro
     return 0;
 }
 
+static bool has_variable(const struct ph_statement *statement)
+{
+    for (size_t i = 0; i < statement->count; i++)
+        if (statement->words[i].variable)
+            return true;
+    return false;
+}
+
+static int check_values(const struct ph_statement *statement, struct ph_script_error *error)
+{
+    struct ph_args args;
+    if (statement->tolerated || has_variable(statement))
+        return 0;
+    const struct ph_command *row = ph_command_find(statement, error);
+    if (!row || !row->check)
+        return 0;
+    int rc = ph_command_read(statement, false, &args, error);
+    if (rc == 0)
+        rc = row->check(&args, error);
+    ph_args_fini(&args);
+    return rc;
+}
+
+/* What follows `exit` never runs. */
+static int check_with_values(const struct ph_script *script, struct ph_script_error *error)
+{
+    int rc = ph_script_check(script, error);
+    for (size_t i = 0; i < ph_script_count(script) && rc == 0; i++) {
+        if (ph_word_is(&ph_script_at(script, i)->words[0], "exit"))
+            break;
+        rc = check_values(ph_script_at(script, i), error);
+    }
+    return rc;
+}
+
 int ph_run_parse(struct ph_run *run, const char *name, const char *text, size_t length,
                  struct ph_script **script)
 {
     struct ph_script_error error = {.line = 1, .column = 1};
     struct ph_text memory = PH_TEXT_INIT, file = PH_TEXT_INIT;
     struct ph_encoded decoded;
+    ph_script_check_fn check = run->checks_values ? check_with_values : ph_script_check;
     *script = NULL;
     int rc = ph_script_decode((struct ph_encoded){text, length}, &memory, &decoded, &error);
     struct place place = make_place(run, name, decoded.text, decoded.length);
     if (!rc)
         rc = ph_script_parse(name, decoded.text, decoded.length, script, &error);
     if (!rc)
-        rc = ph_script_check(*script, &error);
+        rc = check(*script, &error);
     if (!rc)
-        rc = ph_includes_check(*script, ph_script_check, &file, &error);
+        rc = ph_includes_check(*script, check, &file, &error);
     if (file.length)
         place = make_place(run, file.data, "", 0);
     if (rc) {

@@ -20,6 +20,8 @@ struct ph_run {
     struct ph_sink *sink;
     enum ph_form form;
     bool keep_going;
+    /* A wrong value (command_check.h) refuses the whole script, not only its statement. */
+    bool checks_values;
     bool looks;      /* runs only what tells which children the script starts (ph_run_look) */
     bool caret;      /* show the line of an error with a caret below it: errors go to a terminal */
     bool exited;     /* `exit` was run: the program ends with exit_code */

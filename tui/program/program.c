@@ -107,7 +107,9 @@ static int read_commands(struct ph_program *program)
 static int read_all(struct ph_program *program)
 {
     const struct ph_options *options = program->options;
+    program->run.checks_values = options->check; /* a wrong line must not keep a node down */
     int code = options->config ? ph_program_read(program, options->config, &program->config) : 0;
+    program->run.checks_values = options->check || !options->keep_going;
     if (code == 0)
         code = read_commands(program);
     if (code || program->console || options->command_count || options->mode == PH_MODE_NODE)
