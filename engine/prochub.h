@@ -15,8 +15,9 @@
  * the only writer of its state. They return a `struct ph_op`: wait for it, read it, put it.
  *
  * Errors are negative ints (see PH_ERROR_MAP and -errno); ph_error_text() explains them. Pointers
- * that are passed in are borrowed until return unless the text says "copied" or "moved".
- * Times are milliseconds, sizes bytes. A configuration, options and `error` may always be NULL.
+ * that are passed in are borrowed until return unless the text says "copied" or "moved". After
+ * an error `ids` may not have been moved: ph_ids_fini is right in both cases. Times are
+ * milliseconds, sizes bytes. A configuration, options and `error` may always be NULL.
  *
  * Structures grow into their member `reserved`, and zero is the default of every member. So zero
  * what you fill, as `= {.name = "n1"}` does, and the compiled program works with later versions.
@@ -124,11 +125,12 @@ PH_MUST_CHECK int ph_node_create(const struct ph_node_config *config, struct ph_
                                  struct ph_error *error);
 
 /* Ends the node's clients and stops every hub: children are handed over to other nodes, or ended.
- * Put all hubs first. False: the time is up, because some child's handler does not return. */
+ * Put all hubs first. False: the time is up, as when a handler does not return. Never call it in a
+ * handler, hook or callback: it waits for them. */
 bool ph_node_stop(struct ph_node *);
 uint64_t ph_node_stop_ms(struct ph_node *); /* how long that would take at most */
 
-/* The same, then closes the links and joins the threads. NULL is fine. Never in a handler. */
+/* The same, then closes the links and joins the threads. NULL is fine. */
 void ph_node_destroy(struct ph_node *);
 
 const char *ph_node_name(const struct ph_node *);
@@ -151,7 +153,7 @@ PH_MUST_CHECK int ph_module_add(struct ph_node *, const struct ph_module *, stru
 /* ---- Hubs ---------------------------------------------------------------------------------- */
 
 /* Creates a hub. `options` are KEY=VALUE texts with the keys of the hub options (docs/commands.md),
- * `count` of them. The new hub is referenced for the caller: ph_hub_put. */
+ * `count` of them. The caller gets a reference: ph_hub_put. Stored children are known by then. */
 PH_MUST_CHECK int ph_hub_create(struct ph_node *, const char *name, const char *const *options,
                                 size_t count, struct ph_hub **hub, struct ph_error *error);
 
@@ -293,7 +295,7 @@ struct ph_start_options {
 
 /* Starts a child for every id, all with `spec` (referenced). `ids` is moved. `options` may be NULL.
  * `op` may be NULL when nobody waits. The op is done when every child runs (is ready), has failed,
- * or is held back, as by after= or the hook pre_recovery. */
+ * or is held back, as by after=. One that exists with that spec is not waited for. */
 PH_MUST_CHECK int ph_start(struct ph_hub *, struct ph_ids *ids, struct ph_spec *spec,
                            const struct ph_start_options *options, struct ph_op **op,
                            struct ph_error *error);
@@ -319,8 +321,8 @@ PH_MUST_CHECK int ph_signal(struct ph_hub *, struct ph_ids *ids, int signal_numb
 PH_MUST_CHECK int ph_start_again(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 PH_MUST_CHECK int ph_forget(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 
-/* Delivers a copy to a child: exactly once and in order per sending thread while the child lives.
- * Its mailbox outlives a restart. PH_ELIMIT: that is full, or too much waits on the way there. */
+/* Delivers a copy to a child: once and in order per sending thread, within the limits of
+ * docs/cluster.md. Its mailbox outlives a restart. PH_ELIMIT: that, or the way there, is full. */
 PH_MUST_CHECK int ph_send(struct ph_hub *, const char *id, const void *data, size_t length);
 
 /* The same, and the op completes with the child's reply, or with a failure when the child fails

@@ -38,7 +38,7 @@ struct ph_control_options {
     const char *endpoint; /* "ipc://PATH"; NULL: where `prochub attach` finds it */
     const char *group;    /* who else may use it */
     const char *readers;  /* a group or "all": who may use a second socket, which only reads */
-    /* Both are called on a thread of the node, which must not destroy the node. */
+    /* Both are called on a thread of the node, which must not stop or destroy the node. */
     void (*shutdown)(void *arg); /* a client asks for the end; NULL: it is refused */
     void (*moved)(void *arg, const char *endpoint); /* the socket's directory was removed */
     void *arg;

@@ -364,6 +364,8 @@ static uint32_t take_lease_locked(struct ph_node *node)
 
 static int check_name_locked(struct ph_node *node, const char *name, struct ph_error *error)
 {
+    if (node->stops)
+        return ph_error_set(error, PH_ESTOPPING, "the node is being stopped");
     if (find_locked(node, name))
         return ph_error_set(error, PH_EEXISTS, "a hub named '%s' runs on this node", name);
     if (node->hub_count == PH_HUBS_MAX)
@@ -458,15 +460,22 @@ static int create_hub(struct ph_node *node, const struct ph_new_hub *wanted,
     pthread_mutex_lock(&node->lock);
     list_locked(node, *host);
     ph_sched_wake(node->sched, &(*host)->actor); /* the hub handles the records that were read */
+    bool missed = node->stops > 0;               /* a stop has begun while the journal was read */
     pthread_mutex_unlock(&node->lock);
-    return 0;
+    return missed ? ph_hub_stop(&(*host)->hub, NULL, error) : 0;
 }
 
 int ph_hub_create(struct ph_node *node, const char *name, const char *const *texts, size_t count,
                   struct ph_hub **hub, struct ph_error *error)
 {
     const struct ph_new_hub wanted = {.name = name, .options = texts, .option_count = count};
-    return ph_hub_create_from(node, &wanted, hub, error);
+    int rc = ph_hub_create_from(node, &wanted, hub, error);
+    if (rc)
+        return rc;
+    struct ph_waiter *waiter = ph_waiter_create();
+    rc = ph_host_await_journal(ph_host_of(*hub), waiter); /* nobody can cancel that */
+    ph_waiter_destroy(waiter);
+    return rc;
 }
 
 int ph_hub_create_from(struct ph_node *node, const struct ph_new_hub *wanted, struct ph_hub **hub,
@@ -592,12 +601,17 @@ bool ph_node_stop(struct ph_node *node)
 {
     pthread_mutex_lock(&node->lock);
     struct ph_node_frontend *frontend = node->frontend;
+    node->stops++;
     pthread_mutex_unlock(&node->lock);
     if (frontend)
         frontend->close(frontend);
     uint64_t deadline_ms = ph_now_ms() + ph_node_stop_ms(node);
     ph_node_each_hub(node, stop_hub, NULL);
-    return wait_released(node, deadline_ms);
+    bool released = wait_released(node, deadline_ms);
+    pthread_mutex_lock(&node->lock);
+    node->stops--;
+    pthread_mutex_unlock(&node->lock);
+    return released;
 }
 
 /* An actor that never returns. All hubs share its worker, so none of them runs after it. */

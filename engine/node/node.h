@@ -61,6 +61,7 @@ struct ph_node {
     struct ph_prng prng;             /* makes the seeds of the hubs */
     unsigned hub_count;              /* number of hubs in the list */
     unsigned host_count;             /* number of hosts that are not freed yet */
+    unsigned stops;                  /* calls of ph_node_stop under way; no hub is created then */
     bool lease_numbers[PH_KEEPER_LEASES]; /* lease numbers that are in use */
     atomic_uint reading;                  /* number of hubs that still read their journal */
     /* Number of conditions that sessions wait for. They test less often if there are many.
@@ -79,6 +80,7 @@ struct ph_new_hub {
     void *arg;
 };
 
+/* Unlike ph_hub_create it returns before the hub has handled its journal. */
 PH_MUST_CHECK int ph_hub_create_from(struct ph_node *, const struct ph_new_hub *, struct ph_hub **,
                                      struct ph_error *);
 

@@ -23,7 +23,7 @@ struct frontend {
     struct ph_linking linking;
     atomic_bool links_begun;              /* somebody starts the links, or has */
     struct ph_control *control, *readers; /* the second one only reads */
-    struct ph_metrics_server *metrics;
+    _Atomic(struct ph_metrics_server *) metrics;
     struct ph_text control_endpoint, metrics_endpoint;
 };
 
@@ -134,8 +134,8 @@ static void close_control(struct frontend *frontend)
 static void close_clients(struct ph_node_frontend *base)
 {
     struct frontend *frontend = ph_container_of(base, struct frontend, base);
-    ph_metrics_server_stop(frontend->metrics);
-    frontend->metrics = NULL;
+    ph_metrics_server_stop(
+        atomic_exchange_explicit(&frontend->metrics, NULL, memory_order_acq_rel));
     ph_control_close(frontend->readers);
     ph_control_close(frontend->control);
     ph_remote_stop(atomic_exchange_explicit(&frontend->linking.remote, NULL, memory_order_acq_rel));
@@ -324,11 +324,14 @@ int ph_node_metrics(struct ph_node *node, const char *address, struct ph_error *
     if (frontend->metrics_endpoint.length)
         return ph_error_set(error, PH_EEXISTS, "this node serves metrics already, at %s",
                             frontend->metrics_endpoint.data);
-    int rc = ph_metrics_server_start(node, &frontend->linking, address ? address : "*",
-                                     &frontend->metrics, error);
-    if (rc == 0)
-        ph_metrics_server_url(frontend->metrics, &frontend->metrics_endpoint);
-    return rc;
+    struct ph_metrics_server *server;
+    int rc =
+        ph_metrics_server_start(node, &frontend->linking, address ? address : "*", &server, error);
+    if (rc)
+        return rc;
+    ph_metrics_server_url(server, &frontend->metrics_endpoint);
+    atomic_store_explicit(&frontend->metrics, server, memory_order_release);
+    return 0;
 }
 
 const char *ph_node_endpoint(struct ph_node *node, enum ph_port port)

@@ -1,6 +1,7 @@
 /* The shared library with one node, as an embedder uses it. */
 #include <dirent.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -328,6 +329,74 @@ static void unknown_enum_values_are_refused(void **state)
     end(&one);
 }
 
+struct latecomer {
+    struct ph_node *node;
+    int rc;
+};
+
+static int create_late(void *arg, const struct ph_hook_call *call)
+{
+    struct latecomer *late = arg;
+    struct ph_hub *hub = NULL;
+    (void)call;
+    late->rc = ph_hub_create(late->node, "late", NULL, 0, &hub, NULL);
+    ph_hub_put(hub);
+    return 0;
+}
+
+/* Nobody would stop it. After the stop the node takes hubs again. */
+static void no_hub_is_created_amid_a_stop(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    struct latecomer late = {.node = one.node};
+    const struct ph_hook_options hook = {
+        .hook = "coordinator_shutdown", .function = create_late, .arg = &late};
+    assert_int_equal(ph_hook_add(one.hub, &hook, NULL, NULL), 0);
+    finish(ph_hub_ping(one.hub), "");
+    ph_shell_close(one.shell);
+    ph_hub_put(one.hub);
+    assert_true(ph_node_stop(one.node));
+    assert_int_equal(late.rc, PH_ESTOPPING);
+    create_late(&late, NULL);
+    assert_int_equal(late.rc, 0);
+    ph_node_destroy(one.node);
+}
+
+struct stoppers {
+    struct ph_node *node;
+    pthread_barrier_t ready;
+};
+
+static void *stop_node(void *arg)
+{
+    struct stoppers *stoppers = arg;
+    pthread_barrier_wait(&stoppers->ready);
+    bool stopped = ph_node_stop(stoppers->node);
+    ph_thread_leave();
+    return stopped ? arg : NULL;
+}
+
+/* As when a signal and the main loop both end an application. */
+static void two_threads_may_stop_a_node(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 20; round++) {
+        struct stoppers stoppers;
+        pthread_t other;
+        void *result;
+        assert_int_equal(ph_node_create(NULL, &stoppers.node, NULL), 0);
+        assert_int_equal(ph_node_metrics(stoppers.node, NULL, NULL), 0);
+        assert_int_equal(pthread_barrier_init(&stoppers.ready, NULL, 2), 0);
+        assert_int_equal(pthread_create(&other, NULL, stop_node, &stoppers), 0);
+        assert_non_null(stop_node(&stoppers));
+        assert_int_equal(pthread_join(other, &result), 0);
+        assert_non_null(result);
+        pthread_barrier_destroy(&stoppers.ready);
+        ph_node_destroy(stoppers.node);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +408,8 @@ int main(void)
         cmocka_unit_test(watch_wakes_a_poll_loop),
         cmocka_unit_test(slow_reader_learns_what_it_missed),
         cmocka_unit_test(shell_runs_script_after_script),
+        cmocka_unit_test(no_hub_is_created_amid_a_stop),
+        cmocka_unit_test(two_threads_may_stop_a_node),
         cmocka_unit_test_setup_teardown(keeper_is_found_beside_the_library, hide_path,
                                         restore_path),
     };

@@ -126,6 +126,23 @@ static void answered_changes_outlive_the_node(void **state)
     end(&n1);
 }
 
+/* An application does not take a stored child for a missing one, however soon it asks. */
+static void new_hub_knows_its_stored_children(void **state)
+{
+    struct embedded n1 = embed_on(*state);
+    run(n1.shell, "start c-[1..3000] module=counter", NULL);
+    end(&n1);
+    for (unsigned round = 0; round < 5; round++) {
+        struct ph_op *op;
+        n1 = embed_on(*state);
+        assert_int_equal(ph_call(n1.hub, "c-3000", "get", 3, &op), 0);
+        assert_int_equal(ph_op_wait(op, SOON_MS, NULL), 0);
+        assert_string_equal(ph_op_result(op)->reply, "0");
+        ph_op_put(op);
+        end(&n1);
+    }
+}
+
 static void assert_not_kept(struct ph_shell *shell, const char *script)
 {
     assert_int_not_equal(ph_shell_run(shell, script, NULL, NULL), 0);
@@ -214,6 +231,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(answered_changes_outlive_the_node, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(new_hub_knows_its_stored_children, set_up, tear_down),
         cmocka_unit_test_setup_teardown(failed_storage_gets_everything_later, set_up, tear_down),
         cmocka_unit_test_setup_teardown(long_list_is_replaced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unreadable_storage_makes_no_hub, set_up, tear_down),
