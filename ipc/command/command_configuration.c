@@ -137,7 +137,7 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
     if (reload.code && reload.keys.code) /* a command has only one error */
         ph_text_printf(&reload.notes.text, "prochub: %s\n", reload.keys.text);
     say_notes(session, &reload);
-    if (reload.code && !ph_session_is_json(session))
+    if (reload.code && reload.changes.length)
         (void)!answer_reload(session, &reload); /* the other lines were applied */
     if (reload.code)
         rc = ph_session_error(session, NULL, PH_EFAILED, "%s", failure_of(&reload));

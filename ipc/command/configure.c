@@ -11,6 +11,7 @@
 #include "ipc/command/configuration.h"
 #include "ipc/command/include.h"
 #include "ipc/command/run.h"
+#include "ipc/language/variables.h"
 
 static void begin(struct ph_configure *configure, struct ph_run *run, struct ph_client *client)
 {
@@ -167,9 +168,8 @@ int ph_configure_check_hub(const struct ph_statement *statement, struct ph_scrip
 {
     struct ph_hub_options options;
     struct ph_args args;
-    for (size_t i = 0; i < statement->count; i++)
-        if (statement->tolerated || statement->words[i].variable)
-            return 0;
+    if (statement->tolerated || ph_statement_has_variable(statement))
+        return 0;
     int rc = ph_command_read(statement, false, &args, error);
     if (rc)
         return rc;

@@ -660,18 +660,10 @@ int ph_script_check(const struct ph_script *script, struct ph_script_error *erro
     return 0;
 }
 
-static bool has_variable(const struct ph_statement *statement)
-{
-    for (size_t i = 0; i < statement->count; i++)
-        if (statement->words[i].variable)
-            return true;
-    return false;
-}
-
 static int check_values(const struct ph_statement *statement, struct ph_script_error *error)
 {
     struct ph_args args;
-    if (statement->tolerated || has_variable(statement))
+    if (statement->tolerated || ph_statement_has_variable(statement))
         return 0;
     const struct ph_command *row = ph_command_find(statement, error);
     if (!row || !row->check)

@@ -201,7 +201,7 @@ static int replace_all(const struct ph_statement *statement, const struct ph_var
     return 0;
 }
 
-static bool has_variable(const struct ph_statement *statement)
+bool ph_statement_has_variable(const struct ph_statement *statement)
 {
     for (size_t i = 0; i < statement->count; i++) {
         if (statement->words[i].variable || ph_home_place(statement, i) != SIZE_MAX)
@@ -214,7 +214,7 @@ int ph_statement_replace(const struct ph_statement *statement, const struct ph_v
                          struct ph_replaced *replaced, struct ph_script_error *error)
 {
     *replaced = (struct ph_replaced){.statement = *statement};
-    if (!has_variable(statement))
+    if (!ph_statement_has_variable(statement))
         return 0;
     replaced->words = ph_try_alloc(statement->count * sizeof *replaced->words);
     if (!replaced->words)

@@ -44,4 +44,7 @@ PH_MUST_CHECK int ph_statement_replace(const struct ph_statement *, const struct
                                        struct ph_replaced *, struct ph_script_error *);
 void ph_replaced_fini(struct ph_replaced *);
 
+/* Is there anything to replace? `~/` counts, too. */
+bool ph_statement_has_variable(const struct ph_statement *);
+
 #endif
