@@ -56,7 +56,8 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
         hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
     bool stops = child && ph_child_state(child) == PH_STATE_STOPPING;
     bool same = holds && !stops && ph_spec_equal(holds, line);
-    same = same && !(adopts(line, holds) && ph_line_runs(hub, id, length));
+    if (same && ph_spec_adopts(line, holds)) /* a command has started it */
+        same = ph_line_runs(hub, id, length) && !adopts(line, holds);
     ph_rcu_exit();
     return same;
 }
@@ -114,6 +115,17 @@ static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const str
     return old && !options->force ? PH_LINE_OLD : PH_LINE_START;
 }
 
+/* An edit has added the line, and only commands have started the child so far. Their stop, or the
+ * end of their job, says nothing about the line. */
+static bool follows_a_trial(const struct ph_hub *hub, const char *id, size_t length,
+                            uint64_t applied)
+{
+    if (applied != PH_APPLIED_GONE || ph_line_runs(hub, id, length))
+        return false;
+    const struct ph_spec *holds = ph_known_spec(hub, id, length);
+    return holds && !holds->configured && !ph_ended_line_find(hub, id, length).runs;
+}
+
 enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t length,
                            const struct ph_spec *line, const struct ph_start_options *asked)
 {
@@ -125,6 +137,8 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     bool runs = ph_line_runs(hub, id, length);
     const struct ph_ended_line ended =
         runs ? (struct ph_ended_line){0} : ph_ended_line_find(hub, id, length);
+    if (follows_a_trial(hub, id, length, applied))
+        return PH_LINE_START;
     if (ended.runs && (!holds || ph_spec_runs_hash(holds) != ended.runs))
         return judge_by_hashes(&ended, line, options);
     if (!holds && ph_cluster_was_stopped(hub, id, length))
@@ -152,7 +166,7 @@ static enum ph_line judge_for_people(const struct ph_hub *hub, const char *id, s
     if (judged == PH_LINE_ENDED)
         return applied > PH_APPLIED_GONE && applied != ph_spec_hash(line) ? PH_LINE_UPDATE
                                                                           : PH_LINE_SAME;
-    if (judged != PH_LINE_START)
+    if (judged != PH_LINE_START || follows_a_trial(hub, id, length, applied))
         return judged;
     bool known = ph_known_spec(hub, id, length) || ph_ended_line_find(hub, id, length).runs;
     return known ? PH_LINE_CHANGE : judged;

@@ -55,3 +55,17 @@ wait "$LAST"
 node n4 --state "$DIR/n4" -c "$DIR/n4.conf"
 has 'stopped earlier by a command, and not started: service$' "$DIR/n4.log"
 expect_code 0 on n4 'start all' 'wait child service state = running and child task state = done'
+
+# A new line starts a child that commands have tried and ended before. Its own stop then holds.
+tried=('start web -- sleep 1000' 'start actor module=echo' "start job restart=temporary -- sh -c 'echo ran >>$DIR/jobs'")
+for links in '' '--listen=tcp://127.0.0.1:*'; do
+    name=t${#links}
+    : >"$DIR/tried.conf"
+    : >"$DIR/jobs"
+    node "$name" -c "$DIR/tried.conf" ${links:+"$links"}
+    expect_code 0 on "$name" "${tried[@]}" 'stop web actor' 'wait child job state = done'
+    printf '%s\n' "${tried[@]}" >"$DIR/tried.conf"
+    expect 3 grep -c ^new <(on "$name" diff)
+    expect_code 0 on "$name" reload 'wait count = 2 and running = 2' 'stop web' reload 'assert count = 1'
+    expect 2 grep -c ran "$DIR/jobs"
+done
