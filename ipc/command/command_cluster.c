@@ -201,6 +201,22 @@ static int say_plan_object(struct ph_session *session, const struct ph_plan *pla
     return rc;
 }
 
+static void say_end_of_quorum(struct ph_session *session, const struct ph_plan *plan)
+{
+    struct ph_hub_options options;
+    char cure[96] = "`quorum reset` says that those who are absent do not come back";
+    ph_hub_options_now(session->hub, &options, NULL);
+    if (options.partition == PH_PARTITION_STATIC)
+        snprintf(cure, sizeof cure, "`hub set static.size=%u` lets so few go on", plan->left);
+    else if (options.partition == PH_PARTITION_MAJORITY)
+        snprintf(cure, sizeof cure, "if no absent node will come back, run `quorum reset %u` first",
+                 plan->left);
+    ph_session_note(session,
+                    "the quorum would end, and everything would stop: %u nodes would be left, %u "
+                    "are needed; %s",
+                    plan->left, plan->needed, cure);
+}
+
 /* Prints the moves as a table, and their number as a remark. */
 static int say_plan_rows(struct ph_session *session, const struct ph_plan *plan)
 {
@@ -230,11 +246,7 @@ static int say_plan_rows(struct ph_session *session, const struct ph_plan *plan)
         ph_session_note(session, "children with fewer replicas than now: %llu",
                         (unsigned long long)plan->thinned);
     if (plan->ends_quorum)
-        ph_session_note(
-            session,
-            "the quorum would end, and everything would stop: %u nodes would be left, %u "
-            "are needed; `quorum reset` says that those who are absent do not come back",
-            plan->left, plan->needed);
+        say_end_of_quorum(session, plan);
     return rc;
 }
 

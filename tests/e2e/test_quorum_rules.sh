@@ -27,6 +27,8 @@ on n2 quorum
 json 'v[0]["strategy"] == "static" and v[0]["needed"] == 3 and not v[0]["partitioned"]'
 on n1 'plan leave n3'
 json 'v[0]["ends_quorum"]'
+exits 0 "$prochub" attach "ipc://$dir/n1.d/c.sock" -e 'plan leave n3'
+says '`hub set static.size=2`'
 node_kill n3
 eventually 10 runs service 0
 on n1 'wait count(where state = starting) > 0'
@@ -57,3 +59,13 @@ on n1 'hub set partition=static static.size=2'
 node_kill n2
 on n1 'wait partitioned = true' 'stop s-2'
 grep -q 'this node is partitioned' "$dir/err" || fail "no warning"
+
+rule "the cure that plan names lets the last node of a majority go on"
+start_node n2
+settled n1 n2
+on n1 'hub set partition=majority majority.initial_size=3'
+exits 0 "$prochub" attach "ipc://$dir/n1.d/c.sock" -e 'plan leave n2'
+says '`quorum reset 1`'
+on n1 'quorum reset 1'
+on n2 shutdown
+on n1 'wait nodes = 1 and running = 4 and partitioned = false'
