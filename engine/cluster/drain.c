@@ -209,9 +209,11 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
     }
     bool overdue =
         event->place.on && !event->place.deadline_ms && ph_entry_setting(entry) == PH_DRAIN_OVERDUE;
-    if (!overdue)
+    bool is_news = event->place.on || ph_drain_holds_rcu(hub->directory, event->place.node);
+    if (!overdue) /* also if it is no news here: a drain may be on its way from another node */
         ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
-    ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", event->place.node);
+    if (is_news)
+        ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", event->place.node);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
     if (member)
         answer(hub, member, PH_ESUPERSEDED, "another request took its place");
@@ -228,7 +230,7 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
             ph_wheel_add(&hub->wheel, &member->drain_deadline.timer,
                          ph_deadline(hub->now_ms, event->place.deadline_ms));
     } else if (op) {
-        atomic_fetch_add_explicit(&op->changed, 1, memory_order_relaxed);
+        atomic_fetch_add_explicit(&op->changed, is_news, memory_order_relaxed);
         ph_job_answer_when_durable(hub, PH_EVENT_DRAIN, op);
     }
 }

@@ -102,6 +102,9 @@ while IFS=$'\t' read -r id _ to; do
     [ "$(on n1 "children $id" | cut -f 3)" = "$to" ] || fail "$id is not where the plan said"
 done <"$DIR/plan"
 on n1 'undrain n2' 'wait settled = true' >/dev/null || fail "undrain"
+expect_code 0 "$PROCHUB" attach --name n1 -o json -e 'undrain n2'
+has '"changed":0' "$DIR/out"
+expect 1 grep -c undrain <(on n1 'events where type = undrain')
 expect "$(wc -l <"$DIR/plan")" on n1 'count node:n2'
 
 # A node that dies is told of at once by whoever asks it, and its children start elsewhere.
