@@ -15,9 +15,8 @@
  * the only writer of its state. They return a `struct ph_op`: wait for it, read it, put it.
  *
  * Errors are negative ints (see PH_ERROR_MAP and -errno); ph_error_text() explains them. Pointers
- * that are passed in are borrowed until return unless the text says "copied" or "moved". After
- * an error `ids` may not have been moved: ph_ids_fini is right in both cases. Times are
- * milliseconds, sizes bytes. A configuration, options and `error` may always be NULL.
+ * that are passed in are borrowed until return unless the text says "copied" or "moved".
+ * Times are milliseconds, sizes bytes. A configuration, options and `error` may always be NULL.
  *
  * Structures grow into their member `reserved`, and zero is the default of every member. So zero
  * what you fill, as `= {.name = "n1"}` does, and the compiled program works with later versions.
@@ -124,9 +123,8 @@ struct ph_record {
 PH_MUST_CHECK int ph_node_create(const struct ph_node_config *config, struct ph_node **node,
                                  struct ph_error *error);
 
-/* Ends the node's clients and stops every hub: children are handed over to other nodes, or ended.
- * Put all hubs first. False: the time is up, as when a handler does not return. Never call it in a
- * handler, hook or callback: it waits for them. */
+/* Ends the node's clients and stops every hub: children are handed over, or ended. Put all hubs
+ * first. Never in a handler or callback. False: the time is up, as when a handler hangs. */
 bool ph_node_stop(struct ph_node *);
 uint64_t ph_node_stop_ms(struct ph_node *); /* how long that would take at most */
 
@@ -192,7 +190,7 @@ PH_MUST_CHECK int ph_ids_add_range(struct ph_ids *, const char *pattern, struct 
 
 /* Walks: start with *cursor = 0; NULL at the end. The id is NUL-terminated. */
 const char *ph_ids_next(const struct ph_ids *, size_t *cursor, size_t *length);
-void ph_ids_fini(struct ph_ids *);
+void ph_ids_fini(struct ph_ids *); /* fine after a move, and needed if a request was refused */
 
 /* ---- Specs --------------------------------------------------------------------------------- */
 
