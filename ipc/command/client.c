@@ -107,9 +107,8 @@ int ph_session_run(struct ph_session *session, const char *script,
     struct ph_args args = {0};
     struct ph_script_error error = {0};
     int rc = ph_command_read(statement, false, &args, &error);
-    /* When a node starts, and after `try`, a wrong line fails only itself, in the second pass. */
-    bool spared = session->place.looks && (!session->place.again || statement->tolerated);
-    if (rc == 0 && args.command->check && !spared)
+    /* A wrong line of a configuration fails only itself, in the second pass. */
+    if (rc == 0 && args.command->check && !session->place.looks)
         rc = args.command->check(&args, &error);
     if (rc < 0)
         ph_say_error(sink, form, (struct ph_position){script, error.line, error.column}, rc,

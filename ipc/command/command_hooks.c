@@ -74,14 +74,15 @@ int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_hook_options options;
     struct ph_handlers handlers = {0};
-    struct ph_script_error ignored;
-    if (ph_read_hook_add(args, &options, &ignored) < 0)
-        return 0; /* the first pass of a configuration leaves this error to the second */
+    struct ph_script_error error;
+    int rc = ph_read_hook_add(args, &options, &error);
+    if (rc < 0) /* only in a first pass; a reload must not take the line's handler for gone */
+        return session->place.again ? ph_session_refuse(session, NULL, rc, &error.error) : 0;
     if (session->place.looks) {
         ph_configuration_see_hook(session->place.lines, session, &options);
         return 0;
     }
-    int rc = ph_handlers_read(&handlers, session, session->hub);
+    rc = ph_handlers_read(&handlers, session, session->hub);
     const struct ph_hook_options *same = rc ? NULL : ph_handlers_find(&handlers, &options, NULL);
     if (rc == 0 && (!same || session->place.configuration)) /* which has added it before */
         note_near_hook(session, options.hook);

@@ -40,6 +40,7 @@ static int read_file(struct ph_configure *configure, const char *path, bool agai
     int rc = spent ? PH_EREFUSED : ph_include_read(path, &text);
     int code = ph_run_exit_code(rc);
     begin(configure, &run, NULL);
+    run.checks_values = true;
     if (rc == 0) {
         code = ph_run_parse(&run, path, ph_text_str(&text), text.length, script);
     } else {

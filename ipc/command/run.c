@@ -590,8 +590,10 @@ static int run_all(struct ph_run *run, struct place *place, const struct ph_scri
     int first = 0;
     for (size_t i = 0; i < ph_script_count(script) && !run->exited; i++) {
         const struct ph_statement *statement = ph_script_at(script, i);
-        bool lacked_hub = run->lacks_hub;
+        bool lacked_hub = run->lacks_hub, checked_values = run->checks_values;
+        run->checks_values &= !statement->tolerated; /* for a file that it sources */
         int code = is_canceled(run) ? EXIT_INTERRUPTED : run_or_pass(run, place, statement);
+        run->checks_values = checked_values;
         if (code == EXIT_INTERRUPTED)
             return code;
         if (statement->tolerated) /* also a `use` in a file that it sources */

@@ -21,6 +21,11 @@ rm "$DIR/ran"
 expect_code 2 "$PROCHUB" -e "$mark ; let S HUPP ; signal a \$S"
 has 'is no signal' "$DIR/err"
 rm "$DIR/ran"
+printf '%s\n' "$mark" 'hub set remembr=1' >"$DIR/extra"
+expect_code 0 "$PROCHUB" -e "try source $DIR/extra"
+rm "$DIR/ran"
+expect_code 2 "$PROCHUB" -e "try count ; let FILE $DIR/extra ; source \$FILE"
+[ ! -e "$DIR/ran" ] || fail "a line of a file with a wrong value has run"
 
 # A node starts in spite of such a line, but takes no edit until it is mended.
 printf '%s\n' 'hub set remembr=1' 'hook add news' 'start a module=echo' >"$DIR/conf"
@@ -35,6 +40,14 @@ has 'nothing was changed' "$DIR/err"
 expect_code 0 on n1 'assert count = 1 and child a state = running'
 sed -i 's/^hub/try hub/' "$DIR/conf"
 expect_code 0 on n1 reload 'assert count = 1 and child b state = running'
+echo 'hub set remembr=1' >"$DIR/extra"
+printf '%s\n' 'start d module=echo' 'try source extra' "let TELL /bin/true" 'hook add news exec=$TELL' >"$DIR/conf"
+expect_code 0 on n1 reload 'assert child d state = running'
+
+# A handler is not removed because its line has become wrong.
+sed -i 's|/bin/true|relative|' "$DIR/conf"
+expect_code 1 on n1 reload
+has /bin/true <(on n1 hooks)
 
 # What only the hub can refuse fails by itself, and JSON tells what the rest has changed.
 printf '%s\n' 'start c module=echo' 'hub set partition=static' >"$DIR/conf"
