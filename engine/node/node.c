@@ -470,7 +470,7 @@ int ph_hub_create(struct ph_node *node, const char *name, const char *const *tex
 {
     const struct ph_new_hub wanted = {.name = name, .options = texts, .option_count = count};
     int rc = ph_hub_create_from(node, &wanted, hub, error);
-    if (rc)
+    if (rc || ph_sched_worker() == 0) /* the hub needs that worker */
         return rc;
     struct ph_waiter *waiter = ph_waiter_create();
     rc = ph_host_await_journal(ph_host_of(*hub), waiter); /* nobody can cancel that */

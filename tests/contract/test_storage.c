@@ -143,6 +143,41 @@ static void new_hub_knows_its_stored_children(void **state)
     }
 }
 
+static int read_none(void *arg, const char *hub, void (*take)(void *, struct ph_stored_record),
+                     void *reader)
+{
+    (void)arg, (void)hub, (void)take, (void)reader;
+    return 0;
+}
+
+static void create_on_start(void *arg, const struct ph_hub *hub, const struct ph_record *record)
+{
+    struct ph_hub *made;
+    (void)hub;
+    if (strcmp(record->type, "child_started") == 0 &&
+        ph_hub_create(*(struct ph_node **)arg, "second", NULL, 0, &made, NULL) == 0)
+        ph_hub_put(made);
+}
+
+/* The worker of the hubs does not wait for itself. */
+static void trace_may_create_a_hub(void **state)
+{
+    struct embedded n1 = {0};
+    const struct ph_storage storage = {
+        .read = read_none, .append = append, .replace = replace, .arg = *state};
+    const struct ph_node_config config = {.keeper_path = PH_KEEPER_PATH,
+                                          .storage = &storage,
+                                          .trace = create_on_start,
+                                          .trace_arg = &n1.node};
+    alarm(SOON_MS / 1000);
+    assert_int_equal(ph_node_create(&config, &n1.node, NULL), 0);
+    assert_int_equal(ph_hub_create(n1.node, "default", NULL, 0, &n1.hub, NULL), 0);
+    assert_int_equal(ph_shell_open(n1.hub, &n1.shell), 0);
+    run(n1.shell, "start a module=echo\nuse second\nstart b module=echo", NULL);
+    alarm(0);
+    end(&n1);
+}
+
 static void assert_not_kept(struct ph_shell *shell, const char *script)
 {
     assert_int_not_equal(ph_shell_run(shell, script, NULL, NULL), 0);
@@ -232,6 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(answered_changes_outlive_the_node, set_up, tear_down),
         cmocka_unit_test_setup_teardown(new_hub_knows_its_stored_children, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(trace_may_create_a_hub, set_up, tear_down),
         cmocka_unit_test_setup_teardown(failed_storage_gets_everything_later, set_up, tear_down),
         cmocka_unit_test_setup_teardown(long_list_is_replaced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unreadable_storage_makes_no_hub, set_up, tear_down),
