@@ -116,14 +116,17 @@ static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const str
 }
 
 /* An edit has added the line, and only commands have started the child so far. Their stop, or the
- * end of their job, says nothing about the line. */
+ * end of their job, says nothing about the line. But another node may have had the line while a
+ * child that runs once still ran, and that leaves no mark (`adopts`). */
 static bool follows_a_trial(const struct ph_hub *hub, const char *id, size_t length,
                             uint64_t applied)
 {
     if (applied != PH_APPLIED_GONE || ph_line_runs(hub, id, length))
         return false;
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
-    return holds && !holds->configured && !ph_ended_line_find(hub, id, length).runs;
+    if (!holds || holds->configured || ph_ended_line_find(hub, id, length).runs)
+        return false;
+    return !ph_spec_runs_once(holds) || !hub->cluster || hub->cluster->count == 1;
 }
 
 enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t length,

@@ -69,3 +69,15 @@ for links in '' '--listen=tcp://127.0.0.1:*'; do
     expect_code 0 on "$name" reload 'wait count = 2 and running = 2' 'stop web' reload 'assert count = 1'
     expect 2 grep -c ran "$DIR/jobs"
 done
+
+# A child that runs once, and was stopped after one node had its line, stays stopped on the others.
+: >"$DIR/first.conf"
+: >"$DIR/second.conf"
+node first -c "$DIR/first.conf"
+address=$(on first "listen 'tcp://127.0.0.1:*'" | grep -o 'tcp://[0-9.:]*')
+node second -c "$DIR/second.conf" --listen 'tcp://127.0.0.1:*' --join "$address"
+line='start once restart=transient on=second -- sleep 1000'
+expect_code 0 on first 'wait nodes = 2' "$line"
+echo "$line" | tee "$DIR/first.conf" >"$DIR/second.conf"
+expect_code 0 on first reload 'stop once'
+expect_code 0 on second 'wait count = 0' reload 'assert count = 0'
