@@ -102,6 +102,7 @@ enum ph_order_type {
      * the memory of an earlier copy, which is used again. The final state then comes with the
      * hashes of its blocks. A kind that cannot copy does a SAVE. */
     PH_ORDER_COPY,
+    PH_ORDER_CANCEL_SAVE, /* if it can be taken back, ph_kind_not_saved answers that order */
     /* No instance exists, and the next one is to start on another node. Answered by
      * ph_kind_down_saved with what the kind has kept for it, or by another ph_kind_down. Only for
      * kinds with `keeps_state`. */
@@ -137,8 +138,7 @@ struct ph_kind {
     bool keeps_state; /* keeps something after the end of an instance (PH_ORDER_UNLOAD) */
     bool loads_once;  /* a node that has run a child never lacks the module of its spec again */
 
-    /* Checks whether this node can start the spec. On the thread of the request. The error says why
-     * not. */
+    /* On the thread of the request: can this node start the spec? The error says why not. */
     int (*check)(const struct ph_child_host *, const struct ph_spec *, struct ph_error *);
     /* Might a node lack what this spec needs? NULL: no node does. */
     bool (*may_lack)(const struct ph_spec *);

@@ -82,6 +82,7 @@ static void save_late(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (ph_hub_allows_for_stall(hub, timer, hub->options.hot_state_timeout_ms, &move->stalls))
         return;
     move->late = true;
+    ph_super_cancel_save(ph_entry_child(move->entry));
     (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     ph_hub_record(hub, "move_late", move->id, 0, "it was not saved within hot.state_timeout");
     ph_cluster_touch(hub, move->entry); /* a replacement may have waited for the save */
@@ -567,8 +568,9 @@ void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *w
     if (ph_merge_not_saved(hub, child, why))
         return;
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
-    move->unsaved = true;
-    ph_move_cancel(hub, move, why);
+    bool lost = ph_move_is_lost(hub, move);
+    move->unsaved = !move->late && !lost; /* otherwise the order may have been taken back */
+    ph_move_cancel(hub, move, lost ? "the node was lost" : why);
 }
 
 void ph_move_deferred(struct ph_hub *hub, struct ph_child *child, const char *why)

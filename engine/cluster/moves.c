@@ -283,6 +283,8 @@ static bool is_forgotten_standby(const struct ph_hub *hub, const struct ph_trans
 static bool review(struct ph_hub *hub, struct ph_transfer *move)
 {
     bool lost = ph_move_is_lost(hub, move);
+    if (lost && move->phase == PH_MOVE_SAVING)
+        ph_super_cancel_save(ph_entry_child(move->entry));
     if (lost && may_settle(hub))
         return settle_lost(hub, move);
     hub->cluster->moves.review_lost |= lost;

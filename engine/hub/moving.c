@@ -53,6 +53,12 @@ void ph_moving_from_running(struct ph_hub *hub, struct ph_child *child, struct p
         ph_super_give_grace(hub, child);
 }
 
+void ph_super_cancel_save(struct ph_child *child)
+{
+    if (ph_moving_is_saving(child))
+        ph_child_order(child, (struct ph_order){.type = PH_ORDER_CANCEL_SAVE});
+}
+
 void ph_moving_from_starting(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (call->yields)

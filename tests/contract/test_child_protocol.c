@@ -250,7 +250,7 @@ static void save_comes_before_unread_mail(void **state)
     send_message(stage, PH_MESSAGE_CAST, "one");
     send_message(stage, PH_MESSAGE_CAST, "two");
     assert_asked(stage, "cast one\n");
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     assert_asked(stage, "");
     say_text(stage, "ok\n");
     assert_asked(stage, "save\n");
@@ -258,13 +258,13 @@ static void save_comes_before_unread_mail(void **state)
     assert_string_equal(stage->heard, "kept:busy");
     assert_asked(stage, "cast two\n");
     say_text(stage, "ok\n");
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     assert_asked(stage, "save\n");
     say_text(stage, "state a\\0000\nstate\nstate b\nok\n");
     assert_string_equal(stage->heard, "kept:busy saved");
     assert_int_equal(stage->protocol.saved.length, 3);
     assert_memory_equal(stage->protocol.saved.data, "a\0b", 3);
-    assert_false(ph_child_protocol_save(&stage->protocol, false));
+    assert_false(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     assert_int_equal(read(stage->program, (char[1]){0}, 1), 0); /* nothing more will come */
 }
 
@@ -277,7 +277,7 @@ static void merge_comes_between_messages(void **state)
     send_message(stage, PH_MESSAGE_CAST, "two");
     assert_asked(stage, "cast one\n");
     ph_child_protocol_merge(&stage->protocol, "4\n2", 3);
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     assert_asked(stage, "");
     say_text(stage, "ok\n");
     assert_asked(stage, "state 4\\00122\nmerge\n");
@@ -298,7 +298,7 @@ static void consent_comes_unasked(void **state)
     struct stage *stage = *state;
     work(stage);
     say_text(stage, "consent\n");
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     assert_asked(stage, "save\n");
     say_text(stage, "later busy\n");
     send_message(stage, PH_MESSAGE_CAST, "one");
@@ -442,7 +442,7 @@ static void large_states_are_cut(void **state)
     say_text(stage, "ok\n");
     assert_asked(stage, "role active 1\n");
     say_text(stage, "ok\n");
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     assert_asked(stage, "save\n");
     say(stage, lines.data, lines.length);
     say_text(stage, "ok\n");
@@ -479,7 +479,7 @@ static void ask(struct stage *stage, enum asked asked)
         if (asked == ASKED_CAST)
             send_message(stage, PH_MESSAGE_CAST, "text");
         if (asked == ASKED_SAVE)
-            assert_true(ph_child_protocol_save(&stage->protocol, false));
+            assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     }
     turn(stage);
 }
@@ -540,7 +540,7 @@ static void floods_are_bounded(void **state)
     set_up(state);
     stage = *state;
     work(stage);
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     memcpy(flood, "state ", 6);
     flood[PH_MESSAGE_BYTES_MAX + 6] = '\n';
     for (int i = 0; i < 260; i++)
@@ -573,7 +573,7 @@ static void surplus_answer_is_not_that_of_the_next_request(void **state)
     send_message(stage, PH_MESSAGE_CAST, "two");
     say_text(stage, "ok\nconsent\ncons");
     assert_asked(stage, "cast one\ncast two\n");
-    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_true(ph_child_protocol_save(&stage->protocol, false, UINT64_MAX));
     say_text(stage, "ent\nok\nok stray\n");
     assert_string_equal(stage->heard, UNASKED("ok stray"));
 }

@@ -616,6 +616,24 @@ static void failed_role_is_a_crash(void **state)
     contract_free_child(stage);
 }
 
+/* A service that fails before it reads its socket leaves the state to the next five instances. */
+static void unread_state_comes_back(void **state)
+{
+    struct contract_stage *stage = *state;
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_put(&text, "precious");
+    contract_make_child(stage, real_shell_spec("exit 1", "socket=yes"));
+    for (unsigned life = 1; life <= 6; life++) {
+        assert_string_equal(ph_text_str(&text), "precious");
+        start_with(stage, &text);
+        contract_wait_downs(stage, life);
+        assert_int_equal(contract_reports(stage).exit.unloadable, life == 6);
+        text = contract_take_saved(stage);
+    }
+    assert_null(text.data);
+    contract_free_child(stage);
+}
+
 /* The limit for notes that a program can cause at will does not hold for the reason of its end. */
 static void refused_casts_do_not_hide_a_failure(void **state)
 {
@@ -768,6 +786,7 @@ int main(void)
         KIND(end_before_the_save_is_read_is_unasked),
         KIND(loaded_state_comes_back_until_it_works),
         KIND(failed_role_is_a_crash),
+        KIND(unread_state_comes_back),
         KIND(refused_casts_do_not_hide_a_failure),
         KIND(state_of_a_stopped_save_is_dropped),
         KIND(time_of_the_last_start_is_known),

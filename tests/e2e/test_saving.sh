@@ -50,6 +50,29 @@ class Dying(Counter):
     def load(self, state):
         sys.exit("a bug in load")
 
+class Busy(Counter):
+    """Is in the message `wait` until its FIFO is written."""
+    def cast(self, text):
+        if text != b"wait":
+            return super().cast(text)
+        if "NOTIFY_SOCKET" in os.environ:
+            notify(b"EXTEND_TIMEOUT_USEC=600000000\nSTATUS=waits")
+        os.mkfifo(FIFO)
+        open(FIFO).read()
+        os.remove(FIFO)
+
+class Reluctant(Busy):
+    """Puts moves off until it has had a message."""
+    def cast(self, text):
+        self.willing = text == b"wait"
+        super().cast(text)
+    def answer(self, verb, text, state):
+        return b"later\n" if verb == "save" and not self.willing else super().answer(verb, text, state)
+
+class Wordy(Child):
+    def call(self, text):
+        raise ValueError("\u00e9" * 200)
+
 class Binary(Child):
     WANTED = (bytes(range(256)) + b" \\0101\\\\0 \\n ") * 4000
     state = b""
@@ -125,3 +148,66 @@ for seconds in 1 4 16; do # on a slow machine the time-out may come before the f
     at n1 -e 'stop mute-*' >/dev/null
 done
 says "$why"
+at n1 -e 'stop all' -e 'undrain n2' >/dev/null
+
+rule "a long error is cut between two characters"
+exits_on 1 n1 "start Wordy socket=yes -- python3 $dir/kinds.py Wordy" 'call Wordy x'
+says ": $(printf 'é%.0s' {1..99})\""
+
+# counts ID KIND KEY…: such a child runs on n1, and has counted to 5.
+counts()
+{
+    on n1 "start $1 socket=yes ${*:3} -- python3 $dir/kinds.py $2" "migrate $1 to n1" "call $1 inc 5"
+}
+
+keep_busy()
+{
+    on n1 "send $1 wait"
+    eventually "$patience" test -p "$dir/unwell"
+}
+
+has_event()
+{
+    at n1 -e "events where type = $1 and id = $2" | grep -q "${3-}"
+}
+
+# goes_on ID NODE: its message ends, and it has its count on that node.
+goes_on()
+{
+    timeout "$patience" sh -c ': >"$1"' - "$dir/unwell" || fail "$1 was killed"
+    on n1 "wait child $1 node = $2 and child $1 state = running timeout=${patience}s"
+    same 5 "$(at n1 -e "call $1 get")"
+}
+
+rule "time that a program has asked for amid a message holds for a save that comes later"
+counts asks Busy shutdown=2s fdstore=1
+keep_busy asks
+eventually "$patience" eval 'at n1 -e "child asks" | grep -q waits'
+exits_on 5 n1 'migrate asks to n2 timeout=3s'
+goes_on asks n2
+
+rule "one that has put its move off is not killed for a long message"
+on n1 'hub set consent.interval=100ms consent.limit=1h'
+counts reluctant Reluctant shutdown=10m
+on n1 'migrate reluctant to n2 wait=no'
+eventually "$patience" has_event move_deferred reluctant
+keep_busy reluctant
+eventually "$patience" eval 'at n1 -e migrations | grep -q "deferred.*busy with a message"'
+goes_on reluctant n2
+
+rule "one whose hot move is called off before it was asked to save is not disturbed"
+counts hot Busy shutdown=10m
+keep_busy hot
+on n1 'hub set migration=hot hot.state_timeout=100ms' 'migrate hot to n2 wait=no'
+eventually "$patience" has_event move_aborted hot 'busy with a message'
+on n1 'migrations pause' 'hub set migration=cold' 'wait child hot state = running'
+goes_on hot n1
+on n1 'stop all' 'migrations resume'
+
+rule "nor is one whose target is lost by then"
+counts left Busy shutdown=10m
+keep_busy left
+on n1 'migrate left to n2 wait=no' 'wait child left state = moving'
+node_kill n2
+eventually "$patience" has_event move_aborted left 'the node was lost'
+goes_on left n1

@@ -292,6 +292,7 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
     case PH_ORDER_SNAPSHOT:
         snapshot(node, child);
         break;
+    case PH_ORDER_CANCEL_SAVE:
     case PH_ORDER_UNLOAD:
     case PH_ORDER_UPDATE:
     case PH_ORDER_SIGNAL:

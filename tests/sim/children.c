@@ -663,6 +663,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     case PH_ORDER_UPDATE:
         update_child(child);
         break;
+    case PH_ORDER_CANCEL_SAVE:
     case PH_ORDER_RENEW:
     case PH_ORDER_UNLOAD:
     case PH_ORDER_SIGNAL:

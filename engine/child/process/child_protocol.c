@@ -21,6 +21,7 @@ enum {
     WHY_BYTES = 200,
     SHOWN_BYTES = 40, /* of an invalid line */
     HUNG_MS = 1000,   /* time for the exit after the socket was closed */
+    BUSY_MS = 1000,   /* longest wait of a save for a program that has put the last one off */
     UNASKED_MAX = 64, /* after so many `consent` lines in a row … */
     PAUSE_MS = 20,    /* … the socket is not read for this time */
 };
@@ -159,6 +160,7 @@ static void ask_with_state(struct ph_child_protocol *protocol, enum ph_child_pro
 {
     protocol->state = state;
     protocol->just_asked = true;
+    protocol->unread = false;
     protocol->state_verb = verb;
     protocol->state_at = bytes;
     protocol->state_left = length;
@@ -242,16 +244,47 @@ void ph_child_protocol_merge(struct ph_child_protocol *protocol, const void *sta
     ph_child_protocol_pump(protocol);
 }
 
-bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced)
+static bool is_at_work(const struct ph_child_protocol *protocol)
 {
-    if (protocol->state < PH_CHILD_PROTOCOL_WORKS ||
-        protocol->state > PH_CHILD_PROTOCOL_MERGE_ASKED)
+    return protocol->state >= PH_CHILD_PROTOCOL_WORKS &&
+           protocol->state < PH_CHILD_PROTOCOL_SAVE_ASKED;
+}
+
+bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced, uint64_t limit_ms)
+{
+    uint64_t wait_ms = limit_ms / 2 < BUSY_MS ? limit_ms / 2 : BUSY_MS;
+    if (!is_at_work(protocol))
         return false;
+    if (protocol->defers && !forced)
+        ph_alarm_set(protocol->loop, &protocol->busy, ph_now_ms() + wait_ms);
+    else
+        ph_alarm_cancel(&protocol->busy);
     protocol->wants_save = true;
     protocol->forced = forced;
     protocol->insists = false;
     ph_child_protocol_pump(protocol);
     return true;
+}
+
+static bool takes_save_back(struct ph_child_protocol *protocol)
+{
+    if (!protocol->wants_save || !is_at_work(protocol))
+        return false;
+    protocol->wants_save = false;
+    return true;
+}
+
+void ph_child_protocol_cancel_save(struct ph_child_protocol *protocol)
+{
+    if (takes_save_back(protocol))
+        protocol->calls->not_saved(protocol, "it is busy with a message");
+}
+
+static void stays_busy(struct ph_alarm *alarm)
+{
+    struct ph_child_protocol *protocol = ph_container_of(alarm, struct ph_child_protocol, busy);
+    if (protocol->defers && takes_save_back(protocol))
+        protocol->calls->deferred(protocol, "it is busy with a message");
 }
 
 /* ---- Receiving: the table of answers --------------------------------------------------------- */
@@ -324,7 +357,10 @@ static void handled(struct ph_child_protocol *protocol, const struct ph_line *li
 static void refused(struct ph_child_protocol *protocol, const struct ph_line *line)
 {
     char why[WHY_BYTES];
-    snprintf(why, sizeof why, "%s", line->length ? line->text : "it gave no reason");
+    const char *text = line->length ? line->text : "it gave no reason";
+    size_t length = strnlen(text, sizeof why);
+    length = length < sizeof why ? length : ph_utf8_cut(text, sizeof why - 1);
+    snprintf(why, sizeof why, "%.*s", (int)length, text);
     if (!protocol->box->op)
         protocol->calls->refused(protocol, why);
     answered(protocol, PH_EFAILED, why, "", 0);
@@ -525,6 +561,7 @@ void ph_child_protocol_init(struct ph_child_protocol *protocol, struct ph_loop *
         .loop = loop,
         .source = {.fd = -1, .ready = source_ready},
         .hung = {.ring = hung},
+        .busy = {.ring = stays_busy},
         .pause = {.ring = end_pause},
     };
 }
@@ -565,12 +602,18 @@ bool ph_child_protocol_missed_save(struct ph_child_protocol *protocol)
     return protocol->unread || has_more(protocol);
 }
 
+bool ph_child_protocol_missed_load(struct ph_child_protocol *protocol)
+{
+    note_unread(protocol);
+    return protocol->state == PH_CHILD_PROTOCOL_LOAD_ASKED &&
+           (protocol->unread || has_more(protocol));
+}
+
 bool ph_child_protocol_was_at_work(struct ph_child_protocol *protocol)
 {
     if (protocol->state == PH_CHILD_PROTOCOL_SAVE_ASKED)
         return ph_child_protocol_missed_save(protocol);
-    return protocol->state >= PH_CHILD_PROTOCOL_WORKS &&
-           protocol->state < PH_CHILD_PROTOCOL_SAVE_ASKED;
+    return is_at_work(protocol);
 }
 
 /* Only once, because reading that very message may be what ends the program. */
@@ -586,6 +629,7 @@ struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *protoco
     note_unread(protocol);
     ph_loop_remove(protocol->loop, &protocol->source);
     ph_alarm_cancel(&protocol->hung);
+    ph_alarm_cancel(&protocol->busy);
     ph_alarm_cancel(&protocol->pause);
     if (back && protocol->box_begun && !may_repeat(protocol)) {
         ph_message_box_destroy(back, PH_EFAILED, "the child ended before it answered");

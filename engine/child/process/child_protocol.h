@@ -75,6 +75,7 @@ struct ph_child_protocol {
     bool ending;           /* no more requests are sent */
     bool dismissed;        /* it has got its stop signal */
     struct ph_alarm hung;  /* timeout for the exit of a program that has closed its end */
+    struct ph_alarm busy;  /* ends the wait of a save for a program that `defers` */
     unsigned unasked;      /* `consent` lines since the last answer or pause */
     struct ph_alarm pause; /* while it is set, the socket is not watched */
 
@@ -111,8 +112,13 @@ void ph_child_protocol_work(struct ph_child_protocol *, struct ph_text *state, u
 void ph_child_protocol_renew(struct ph_child_protocol *, uint64_t epoch);
 /* Sends the next request, if there is one and none is open. */
 void ph_child_protocol_pump(struct ph_child_protocol *);
-/* Requests the state, when no other request is open. Returns false if the program is not active. */
-PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced);
+/* Requests the state, when no other request is open. Returns false if the program is not active.
+ * One that has put the last save off, and stays busy, counts as doing so again before `limit_ms`.
+ */
+PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced,
+                                          uint64_t limit_ms);
+/* If that request was not sent yet, it never is, and `not_saved` is called. */
+void ph_child_protocol_cancel_save(struct ph_child_protocol *);
 /* The program was told to end, and has its time for that also if it closes its socket. */
 void ph_child_protocol_expect_end(struct ph_child_protocol *);
 /* Requests a copy of the state, when no other request is open. */
@@ -124,6 +130,8 @@ void ph_child_protocol_merge(struct ph_child_protocol *, const void *state, size
 void ph_child_protocol_hear_out(struct ph_child_protocol *);
 /* The program has ended: was a save requested that it has not read? */
 bool ph_child_protocol_missed_save(struct ph_child_protocol *);
+/* The program has ended: has it left `load` unread? */
+bool ph_child_protocol_missed_load(struct ph_child_protocol *);
 /* The program has ended: did it have the active role, and no request that it should end? */
 bool ph_child_protocol_was_at_work(struct ph_child_protocol *);
 /* Closes the connection. An open message is returned if the program has not read it, and

@@ -11,13 +11,16 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/base/wheel.h"
 #include "engine/child/keeper/bounds.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process_output.h"
+#include "engine/child/process/process_protocol.h"
 #include "engine/child/saved_state.h"
 
-enum { LAST_DATAGRAMS = 1024 }; /* more than a socket holds: systemd sets max_dgram_qlen to 512 */
+enum {
+    LAST_DATAGRAMS = 1024, /* more than a socket holds: systemd sets max_dgram_qlen to 512 */
+    MISSED_LOADS_MAX = 5,
+};
 
 /* ---- The keeper's calls ---------------------------------------------------------------------- */
 
@@ -123,11 +126,11 @@ static void load(struct ph_process *process, struct ph_text *state)
     process->load = ph_text_take(state);
 }
 
-/* Keeps the state only if the instance could not start, or is to be saved before it works;
- * then its `down` returns it. */
+/* Keeps the state only if the instance could not start, has missed it, or is to be saved before it
+ * works; then its `down` returns it. */
 static void keep_load(struct ph_process *process)
 {
-    if (process->exit.how != PH_EXIT_EXEC && !process->saving)
+    if (process->exit.how != PH_EXIT_EXEC && !process->saving && !process->missed_loads)
         ph_text_fini(&process->load);
     else if (process->protocol.load.data)
         load(process, &process->protocol.load);
@@ -182,6 +185,7 @@ static void end(struct ph_process *process, const struct ph_exit *exit)
 {
     end_loading(process);
     process->exit = *exit;
+    process->missed_loads = 0;
     release(process);
     ph_process_log_leave(process);
     told_down(process);
@@ -303,7 +307,17 @@ static bool fails_to_load(const struct ph_process *process)
 {
     if (process->exit.how == PH_EXIT_EXEC)
         return process->protocol.state == PH_CHILD_PROTOCOL_FAILED;
-    return process->protocol.load.length && !process->protocol.loaded;
+    return process->protocol.load.length && !process->protocol.loaded && !process->missed_loads;
+}
+
+/* A service that fails before it has read its state leaves it to the next instance. That has a
+ * limit, because the part that it has read may be what ends it. */
+static void count_missed_load(struct ph_process *process)
+{
+    bool missed = process->exit.unasked && !ph_spec_is_job(process->spec) &&
+                  ph_child_protocol_missed_load(&process->protocol);
+    process->missed_loads =
+        missed && process->missed_loads < MISSED_LOADS_MAX ? process->missed_loads + 1 : 0;
 }
 
 /* Is it a job that has succeeded before an order could reach it? It must not run again. A failure
@@ -333,6 +347,7 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
     }
     process->exit.unasked = !process->dismissed &&
                             (!process->saving || ph_child_protocol_missed_save(&process->protocol));
+    count_missed_load(process);
     process->exit.unloadable = process->exit.unasked && fails_to_load(process);
     release(process);
     if (too_early)
@@ -497,12 +512,8 @@ static void save(struct ph_process *process, bool forced)
         call_off(process, process->spec->stop_signal);
         return;
     }
-    if (runs && process->spec->socket && ph_child_protocol_save(&process->protocol, forced)) {
-        process->saving = true;
-        ph_process_watchdog_ease(process, PH_PROCESS_WINDS_UP);
-        ph_check_spare(&process->check, ph_deadline(ph_now_ms(), process->spec->shutdown_ms));
+    if (runs && process->spec->socket && ph_process_protocol_save(process, forced))
         return;
-    }
     if (runs && !ph_process_state_can_save(process, why, sizeof why)) {
         ph_kind_not_saved(process->child, process->instance, why);
         return;
@@ -619,6 +630,9 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
     case PH_ORDER_SAVE:
     case PH_ORDER_COPY: /* processes cannot copy a state while they run */
         save(process, order->forced);
+        break;
+    case PH_ORDER_CANCEL_SAVE:
+        ph_child_protocol_cancel_save(&process->protocol);
         break;
     case PH_ORDER_UNLOAD:
         unload(process);

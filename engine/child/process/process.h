@@ -68,6 +68,7 @@ struct ph_process {
     struct ph_listen listener;
     struct ph_fdstore store;
     struct ph_text load;    /* state for the next instance; data is NULL: none */
+    uint8_t missed_loads;   /* instances in a row that have ended before they had read it */
     bool in_line, line_cut; /* the log file's last line is open; an earlier instance left it so */
 
     /* Monitor's thread: the present instance, unless `stage` is IDLE. */
@@ -171,16 +172,6 @@ PH_MUST_CHECK int ph_process_fds_open(struct ph_process *, struct ph_packet *,
 PH_MUST_CHECK int ph_process_listen(struct ph_process *, struct ph_exit *failure);
 void ph_process_unlisten(struct ph_process *); /* closes the listening socket and stored copies */
 void ph_process_fds_drop(struct ph_process *); /* closes it and all stored descriptors */
-
-/* process_protocol.c: with socket=yes, adds the program's end of a new socket to the packet, after
- * all others, and sends the first request. */
-PH_MUST_CHECK int ph_process_protocol_open(struct ph_process *, struct ph_packet *,
-                                           struct ph_exit *failure);
-void ph_process_protocol_close(struct ph_process *);
-/* Moves the state that the program has saved. Returns false if there is none. */
-PH_MUST_CHECK bool ph_process_protocol_take_saved(struct ph_process *, struct ph_text *state);
-void ph_process_mail_clear(struct ph_process *, int code, const char *text);
-extern const struct ph_child_protocol_calls ph_process_protocol_calls;
 
 /* process_state.c: copies the stored state in pieces. NONE: there is no state, or no room for it.
  * `failure` is set if loading has FAILED, `state` if saving is DONE. */

@@ -1,4 +1,5 @@
-/* Processes that take messages: their socket (child_protocol.h) and their mailbox. */
+#include "engine/child/process/process_protocol.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,8 +7,8 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
+#include "engine/base/wheel.h"
 #include "engine/child/process/monitor_inside.h"
-#include "engine/child/process/process.h"
 #include "engine/child/saved_state.h"
 
 static struct ph_process *of_protocol(struct ph_child_protocol *protocol)
@@ -166,6 +167,19 @@ int ph_process_protocol_open(struct ph_process *process, struct ph_packet *packe
     else
         ph_child_protocol_work(&process->protocol, &process->load, process->epoch);
     return 0;
+}
+
+bool ph_process_protocol_save(struct ph_process *process, bool forced)
+{
+    uint64_t now_ms = ph_now_ms(), shutdown_ms = process->spec->shutdown_ms;
+    if (!ph_child_protocol_save(&process->protocol, forced, shutdown_ms))
+        return false;
+    process->saving = true;
+    ph_process_watchdog_ease(process, PH_PROCESS_WINDS_UP);
+    ph_check_spare(&process->check, ph_deadline(now_ms, shutdown_ms));
+    if (process->extended_ms > now_ms) /* amid a message it cannot know that it should ask again */
+        ph_process_ask_time(process, process->extended_ms - now_ms);
+    return true;
 }
 
 void ph_process_protocol_close(struct ph_process *process)
