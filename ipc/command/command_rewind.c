@@ -1,6 +1,7 @@
 /* `status`, `nodes` and `hooks` at a moment of the past. They have those members of the present
  * forms that the history can tell. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -8,11 +9,20 @@
 #include "ipc/command/command_watch.h"
 #include "ipc/command/rewind.h"
 
+/* A value at the moment. The first later record that changes it tells what it was, and without one
+ * it is as at present. So it does not matter which earlier records were dropped. */
+struct setting {
+    uint64_t value;
+    bool told; /* by such a record */
+};
+
 /* What this node's own records say about its gate, quorum and hooks. */
 struct replay {
     int64_t until_ms; /* on the monotonic clock */
-    uint64_t events, level;
-    bool partitioned, paused;
+    uint64_t events;
+    struct setting level, partitioned, paused;
+    bool locks_change; /* after the moment */
+    bool moves_wait;   /* by the last record so far */
     char locker[PH_NAME_MAX + 1], holder[PH_NAME_MAX + 1];
     struct hook {
         char id[PH_NAME_MAX + 1], name[PH_NAME_MAX + 1];
@@ -39,41 +49,77 @@ static void replay_level(struct replay *replay, const char *text)
     unsigned before, level;
     if (sscanf(text, "%3u -> %3u", &before, &level) != 2)
         return;
-    replay->level = level;
     memcpy(replay->holder, replay->locker, sizeof replay->holder);
     replay->locker[0] = '\0';
     if (level < before)
         replay->holder[0] = '\0';
 }
 
+static bool is_unlock(const char *type)
+{
+    return strcmp(type, "gate_unlocked") == 0 || strcmp(type, "gate_expired") == 0;
+}
+
+static void replay_earlier(struct replay *replay, const char *type, const char *text)
+{
+    char lock[PH_NAME_MAX + 1];
+    snprintf(lock, sizeof lock, "%.*s", (int)strcspn(text, " "), text);
+    if (strcmp(type, "gate_expired") == 0 && *lock)
+        lock[strlen(lock) - 1] = '\0'; /* a colon follows the name */
+    if (strcmp(type, "gate_locked") == 0)
+        memcpy(replay->locker, lock, sizeof lock);
+    else if (is_unlock(type) && strcmp(lock, replay->holder) == 0)
+        replay->holder[0] = '\0';
+    else if (strcmp(type, "gate_level") == 0)
+        replay_level(replay, text);
+    else if (strncmp(type, "moves_", 6) == 0)
+        replay->moves_wait = strcmp(type, "moves_resumed") != 0;
+    else if (strcmp(type, "hook_added") == 0 || strcmp(type, "hook_removed") == 0)
+        replay_hook(replay, text, strcmp(type, "hook_added") == 0);
+}
+
+static void tell(struct setting *setting, uint64_t value)
+{
+    if (!setting->told)
+        *setting = (struct setting){.value = value, .told = true};
+}
+
+static void replay_later(struct replay *replay, const char *type, const char *text)
+{
+    replay->locks_change |=
+        is_unlock(type) || strcmp(type, "gate_locked") == 0 || strcmp(type, "gate_level") == 0;
+    if (strcmp(type, "gate_level") == 0)
+        tell(&replay->level, strtoul(text, NULL, 10));
+    else if (strcmp(type, "partitioned") == 0 || strcmp(type, "quorum_regained") == 0)
+        tell(&replay->partitioned, strcmp(type, "quorum_regained") == 0);
+    else if (strncmp(type, "moves_", 6) == 0) /* a cancel may follow a pause */
+        tell(&replay->paused, replay->moves_wait || strcmp(type, "moves_resumed") == 0);
+}
+
 static bool replay_record(void *arg, const struct ph_record *record)
 {
     struct replay *replay = arg;
-    const char *type = record->custom ? "" : record->type;
-    if ((int64_t)record->now_ms > replay->until_ms)
-        return false;
-    replay->events = record->seq;
-    if (strcmp(type, "gate_locked") == 0)
-        snprintf(replay->locker, sizeof replay->locker, "%.*s", (int)strcspn(record->text, " "),
-                 record->text);
-    else if (strcmp(type, "gate_level") == 0)
-        replay_level(replay, record->text);
-    else if (strcmp(type, "partitioned") == 0 || strcmp(type, "quorum_regained") == 0)
-        replay->partitioned = strcmp(type, "partitioned") == 0;
-    else if (strncmp(type, "moves_", 6) == 0)
-        replay->paused = strcmp(type, "moves_resumed") != 0;
-    else if (strcmp(type, "hook_added") == 0 || strcmp(type, "hook_removed") == 0)
-        replay_hook(replay, record->text, strcmp(type, "hook_added") == 0);
+    bool later = (int64_t)record->now_ms > replay->until_ms;
+    replay->events = later ? replay->events : record->seq;
+    if (!record->custom)
+        (later ? replay_later : replay_earlier)(replay, record->type, record->text);
     return true;
 }
 
 static struct replay *replay_until(const struct ph_hub *hub, int64_t at_ms)
 {
+    struct ph_status now;
     struct replay *replay = ph_alloc(sizeof *replay);
     replay->until_ms = at_ms - ph_wall_of(0);
+    ph_status(hub, &now); /* first, so that a change meanwhile is among the records */
     ph_rcu_enter();
     ph_history_each_rcu(hub->history, 0, replay_record, replay);
     ph_rcu_exit();
+    tell(&replay->level, now.level);
+    tell(&replay->partitioned, now.partitioned);
+    tell(&replay->paused, now.paused);
+    if (!replay->locks_change)
+        snprintf(replay->holder, sizeof replay->holder, "%s", now.level ? now.holder : "");
     return replay;
 }
 
@@ -104,9 +150,9 @@ static int say_status(struct ph_session *session, const struct ph_args *args,
         STATE("backoff"),
         STATE("failed"),
         STATE("unknown"),
-        PH_NUMBER("partitioned", BOOL, replay->partitioned),
-        PH_NUMBER("paused", BOOL, replay->paused),
-        PH_NUMBER("level", UINT, replay->level),
+        PH_NUMBER("partitioned", BOOL, replay->partitioned.value),
+        PH_NUMBER("paused", BOOL, replay->paused.value),
+        PH_NUMBER("level", UINT, replay->level.value),
         PH_STR("holder", *replay->holder ? replay->holder : NULL),
         PH_NUMBER("events", UINT, replay->events),
         PH_NUMBER("time", TIME, gather->at_ms),
@@ -177,6 +223,7 @@ int ph_command_hooks_at(struct ph_session *session, const struct ph_args *args)
     if (rc < 0)
         return rc;
     struct replay *replay = replay_until(session->hub, at_ms);
+    ph_gap_note(session, ph_gap_of_history(session->hub).lost, PH_GAP_EVENTS);
     struct ph_rows *rows = ph_session_rows(session, "hook", columns, PH_COUNT_OF(columns), false);
     for (size_t i = 0; i < replay->hook_count; i++) {
         ph_rows_str(rows, replay->hooks[i].id);

@@ -6,6 +6,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/cluster/members.h"
 #include "ipc/command/child_row.h"
 #include "ipc/command/command_run.h"
 
@@ -13,7 +14,8 @@
  * did not exist. */
 enum { TIME, SEQ, ABOUT, NAME, STATE, NODE, REASON };
 
-#define SEQ_OF_NOW INT64_MAX /* the clue is a child as it is now, and no record */
+#define SEQ_OF_NOW INT64_MAX      /* the clue is a child or drain as it is now, and no record */
+#define AFTER_ALL (INT64_MAX / 2) /* a time behind any moment */
 #define RESTARTED "restarted: "
 
 /* ---- The clues of one node ------------------------------------------------------------------ */
@@ -37,6 +39,7 @@ static const struct meaning {
     {"child_moved", "child", "running", "running", "moved "},
     {"child_left", "child", "running", "running", "moved "},
     {"child_taken_over", "child", "running", "starting", "taken over "},
+    {"child_duplicate", "child", NULL, "running", ""},
     {"node_up", "node", "", "up", ""},
     {"node_down", "node", "up", "down", ""},
     {"node_left", "node", "up", "", ""},
@@ -114,7 +117,8 @@ static bool read_record(void *arg, const struct ph_record *record)
         read_origin(witness, record);
     if (strcmp(meaning->about, "child") != 0)
         was.name = name_after(record->text, "", name);
-    else if (*meaning->verb && name_after(record->text, later ? "from " : "to ", name))
+    else if (*meaning->verb ? name_after(record->text, later ? "from " : "to ", name)
+                            : name_after(record->text, "it runs on ", name))
         was.node = name;
     if (!later && *record->text) {
         snprintf(reason, sizeof reason, "%s%s", meaning->verb, record->text);
@@ -152,7 +156,11 @@ int ph_rewind_part(struct ph_session *session, const struct ph_args *args, int64
     bool dropped = ph_history_each_rcu(session->hub->history, 0, read_record, &witness) > 1;
     ph_subject_open_rcu(&subject, session->hub);
     ph_subject_each_rcu(&subject, true, read_child, &witness);
+    const struct ph_directory *directory = ph_hub_directory(session->hub);
+    bool drained = directory && ph_drain_holds_rcu(directory, witness.self);
     ph_rcu_exit();
+    put_clue(out, "drain", SEQ_OF_NOW,
+             (struct ph_was){witness.self, drained ? "draining" : "", "", "", AFTER_ALL});
     put_clue(out, "node", 0,
              (struct ph_was){witness.self, began_ms > at_ms ? "" : "up", "", "", began_ms});
     put_clue(out, "reach", 0,
@@ -277,12 +285,26 @@ static struct ph_was *find_node(const struct ph_rewind *rewind, const char *name
     return NULL;
 }
 
-static void add_child(struct ph_rewind *rewind, struct ph_was child)
+/* Have only others said that the child is on a node, which has started anew since? The record of
+ * its end was lost with that node's history. */
+static bool has_not_lasted(const struct ph_rewind *rewind, const struct ph_was *child,
+                           const struct ph_gather_row *clues, size_t count)
 {
+    const struct ph_was *node = find_node(rewind, child->node, NULL);
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(clues[i].node, child->node) == 0)
+            return false;
+    int64_t began_ms = rewind->began_ms[node - rewind->nodes];
+    return child->since_ms && child->since_ms < began_ms && began_ms <= rewind->at_ms;
+}
+
+static void add_child(struct ph_rewind *rewind, const struct ph_gather_row *clues, size_t count)
+{
+    struct ph_was child = conclude(clues, count, rewind->at_ms);
     const struct ph_was *lost = find_node(rewind, child.node, "down");
-    if (strcmp(child.state, "stopped") == 0 || strcmp(child.state, "done") == 0)
+    if (!*child.state || strcmp(child.state, "stopped") == 0 || strcmp(child.state, "done") == 0)
         return;
-    if (!child.since_ms && !find_node(rewind, child.node, NULL))
+    if (!find_node(rewind, child.node, NULL) || has_not_lasted(rewind, &child, clues, count))
         return;
     if (lost && lost->since_ms > child.since_ms)
         child =
@@ -290,28 +312,38 @@ static void add_child(struct ph_rewind *rewind, struct ph_was child)
     rewind->children[rewind->child_count++] = child;
 }
 
-static void add(struct ph_rewind *rewind, const struct ph_gather_row *clue, struct ph_was was)
+static void add_node(struct ph_rewind *rewind, const struct ph_gather_row *clues, size_t count)
 {
-    struct ph_was *node;
-    if (says(clue, ABOUT, "child"))
-        add_child(rewind, was);
-    else if (says(clue, ABOUT, "node") && rewind->node_count < PH_MEMBERS_MAX)
-        rewind->nodes[rewind->node_count++] = was;
-    else if (says(clue, ABOUT, "drain") && (node = find_node(rewind, was.name, "up")))
-        *node = was;
+    struct ph_was node = conclude(clues, count, rewind->at_ms);
+    int64_t began_ms = AFTER_ALL;
+    if (!*node.state || rewind->node_count == PH_MEMBERS_MAX)
+        return;
+    for (size_t i = 0; i < count; i++)
+        if (says(&clues[i], NAME, clues[i].node) && ph_gather_number(&clues[i], SEQ) == 0)
+            began_ms = ph_gather_number(&clues[i], TIME);
+    if (began_ms > rewind->at_ms && strcmp(node.state, "up") == 0)
+        ph_text_printf(&rewind->forgotten, "%s%s", rewind->forgotten.length ? ", " : "", node.name);
+    rewind->began_ms[rewind->node_count] = began_ms;
+    rewind->nodes[rewind->node_count++] = node;
 }
 
-static void note_short_history(struct ph_session *session, int64_t since_ms)
+/* Only the node that was asked records a drain, and may have taken the record with it. But if none
+ * is missing since the moment and none has come, it was as it is now. */
+static void add_drain(struct ph_rewind *rewind, const struct ph_gather_row *clues, size_t count)
 {
-    struct ph_text since = PH_TEXT_INIT;
-    ph_text_time(&since, since_ms);
-    ph_session_note(session, "the history is whole only since %s: children may be missing or wrong",
-                    since.data);
-    ph_text_fini(&since);
+    struct ph_was drain = conclude(clues, count, rewind->at_ms);
+    struct ph_was *node = find_node(rewind, drain.name, "up");
+    const struct ph_gather_row *last = &clues[count - 1];
+    bool whole = !rewind->forgotten.length && rewind->reach_ms <= rewind->at_ms;
+    if (whole && ph_gather_number(last, SEQ) == SEQ_OF_NOW && !says(last, STATE, drain.state) &&
+        ph_gather_number(last - (count > 1), TIME) <= rewind->at_ms)
+        drain = look_back(last, 1);
+    if (node && *drain.state)
+        *node = drain;
 }
 
 /* The start of the oldest node, or the latest time before which one has dropped records. */
-static int64_t find_reach(struct ph_session *session, const struct ph_gather *gather)
+static int64_t find_reach(const struct ph_gather *gather)
 {
     int64_t began_ms = INT64_MAX, dropped_ms = 0;
     for (size_t i = 0; i < gather->count && says(&gather->rows[i], ABOUT, "reach"); i++) {
@@ -320,9 +352,20 @@ static int64_t find_reach(struct ph_session *session, const struct ph_gather *ga
         if (says(&gather->rows[i], STATE, "dropped") && ms > dropped_ms)
             dropped_ms = ms;
     }
-    if (gather->at_ms < dropped_ms)
-        note_short_history(session, dropped_ms);
     return dropped_ms || began_ms == INT64_MAX ? dropped_ms : began_ms;
+}
+
+static void note_gaps(const struct ph_rewind *rewind, struct ph_session *session)
+{
+    static const char doubt[] = "children may be missing or wrong";
+    struct ph_text since = PH_TEXT_INIT;
+    ph_text_time(&since, rewind->reach_ms);
+    if (rewind->at_ms < rewind->reach_ms)
+        ph_session_note(session, "the history is whole only since %s: %s", since.data, doubt);
+    else if (rewind->forgotten.length)
+        ph_session_note(session, "the history of %s at that time is missing: %s",
+                        rewind->forgotten.data, doubt);
+    ph_text_fini(&since);
 }
 
 void ph_rewind_init(struct ph_rewind *rewind, struct ph_session *session, struct ph_gather *gather)
@@ -332,19 +375,27 @@ void ph_rewind_init(struct ph_rewind *rewind, struct ph_session *session, struct
     *rewind = (struct ph_rewind){
         .children = ph_alloc(gather->count * sizeof *rewind->children),
         .nodes = ph_alloc(PH_MEMBERS_MAX * sizeof *rewind->nodes),
-        .reach_ms = find_reach(session, gather),
+        .began_ms = ph_alloc(PH_MEMBERS_MAX * sizeof *rewind->began_ms),
+        .at_ms = gather->at_ms,
+        .reach_ms = find_reach(gather),
     };
     for (size_t first = 0, end = 0; first < gather->count; first = end) {
         while (end < gather->count && compare_subjects(&clues[first], &clues[end]) == 0)
             end++;
-        struct ph_was was = conclude(clues + first, end - first, gather->at_ms);
-        if (*was.state)
-            add(rewind, &clues[first], was);
+        if (says(&clues[first], ABOUT, "child"))
+            add_child(rewind, clues + first, end - first);
+        else if (says(&clues[first], ABOUT, "node"))
+            add_node(rewind, clues + first, end - first);
+        else if (says(&clues[first], ABOUT, "drain"))
+            add_drain(rewind, clues + first, end - first);
     }
+    note_gaps(rewind, session);
 }
 
 void ph_rewind_fini(struct ph_rewind *rewind)
 {
     ph_free(rewind->children);
     ph_free(rewind->nodes);
+    ph_free(rewind->began_ms);
+    ph_text_fini(&rewind->forgotten);
 }

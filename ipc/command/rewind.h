@@ -23,14 +23,17 @@ struct ph_was {
 struct ph_rewind {
     struct ph_was *children, *nodes; /* each sorted by name */
     size_t child_count, node_count;
+    int64_t *began_ms;        /* for each node the start of its present history */
+    struct ph_text forgotten; /* names of the nodes that were up, and tell nothing of that time */
+    int64_t at_ms;
     int64_t reach_ms; /* from this time on no node that answered has dropped a record */
 };
 
 /* Writes the clues of this node. */
 ph_part_fn ph_rewind_part;
 
-/* Draws the conclusions from the clues of all nodes, which it sorts. Prints a note if a node has
- * dropped records of the time after the moment. */
+/* Draws the conclusions from the clues of all nodes, which it sorts. Prints a note if records of
+ * the time after the moment are missing. */
 void ph_rewind_init(struct ph_rewind *, struct ph_session *, struct ph_gather *);
 void ph_rewind_fini(struct ph_rewind *);
 

@@ -72,6 +72,7 @@ expect_code 0 on n1 nodes -o jsonl
 has '"name":"n3".*"state":"down".*"children":0,' "$DIR/out"
 expect '' columns 1 "top at=$empty where id =~ late or not reason =~ presumed"
 expect 'n2 2,n3 1501' columns 1,2 "top by=node at=$night where prefix != late"
+has 'history of n3 at that time is missing' "$DIR/err"
 expect 'bad n2 failed' columns 1-3 "top at=$night where unwell"
 expect '3 1 10 deploy' columns 3,8,12,13 "status at=$night"
 expect 'h x' columns 1,2 "hooks at=$night"
@@ -101,6 +102,43 @@ kill -KILL "$LAST"
 expect_code 0 on stays 'wait nodes = 1 and unknown = 5 ; nodes' -o jsonl
 has '"name":"dies".*"state":"down".*"children":5,' "$DIR/out"
 
+brisk=(--listen 'tcp://127.0.0.1:*' --heartbeat 100ms --dead-after 2s --lease 1500ms)
+start_second()
+{
+    node back-b "${brisk[@]}" --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/back-a.log")"
+    expect_code 0 on back-a 'wait nodes = 2 ; wait settled = true'
+}
+# past LIST COMMAND [MOMENT]: as `columns`, on back-a, for that moment or this one.
+past() { on back-a "$2 at=${3:-$(moment)}" | cut -f "$1" | tr '\t' ' ' | paste -sd,; }
+
+# A node that restarts takes the records of a stop and an undrain with it.
+node back-a "${brisk[@]}"
+start_second
+expect_code 0 on back-a 'start g module=echo ; migrate g to back-a ; migrate g to back-b ; stop g'
+expect_code 0 on back-a 'drain back-b'
+expect_code 0 on back-b 'undrain back-b'
+kill "$LAST" && wait "$LAST"
+start_second
+expect '' past 1 top
+expect 'back-a up,back-b up' past 1,2 nodes
+
+# The instance that gives way after a freeze is not the end of its child.
+expect_code 0 on back-a 'start d-[1..12] module=counter ; wait settled = true'
+kill -STOP "$LAST"
+expect_code 0 on back-a 'wait nodes = 1 and running = 12'
+kill -CONT "$LAST"
+expect_code 0 on back-a 'migrations pause ; wait nodes = 2'
+eventually eval "on back-a 'timeline where type = child_duplicate' | grep -q d-"
+expect_code 0 on back-a 'wait settled = true'
+expect '12 12' past 4,6 status
+
+# A lock that is released does not hold the gate any more.
+expect_code 0 on back-a 'lock name=a priority=5 ; lock name=c priority=5 ; unlock name=a'
+locked=$(moment)
+expect '5 c' past 12,13 status
+expect_code 0 on back-a 'unlock name=c'
+expect '5 ' past 12,13 status "$locked"
+
 # The restarts of `activity` are those of crashes, also before `alive=`, and not the runs of a job.
 node loop
 on loop 'start bad alive=1m max_restarts=1 backoff=1ms wait=no -- false ; wait failed = 1' >/dev/null
@@ -110,7 +148,8 @@ restarts() { on loop 'activity step=1m' -o jsonl | sed 's/.*"restarts":\[\([^]]*
 expect 1 echo $(($(restarts)))
 
 # A moment whose events a mass operation has pushed out is answered with a warning.
-node full
+node full --listen 'tcp://127.0.0.1:*'
+on full 'lock name=old priority=1 for=1h ; migrations pause' >/dev/null
 long=$(printf 'x%.0s' {1..200})
 on full "start $long-[1..12000] module=echo" >/dev/null
 before_stop=$(moment)
@@ -121,3 +160,10 @@ for verb in 'top by=node' nodes status; do
     expect_code 0 on full "$verb at=$before_stop"
     has 'history is whole only since' "$DIR/err"
 done
+
+# What was set before the dropped events still holds after them.
+full=$(moment)
+settings() { on full "status at=$full" -o jsonl | grep -o '"paused.*"holder":[^,]*'; }
+expect '"paused":true,"level":1,"holder":"old"' settings
+on full 'unlock name=old ; migrations resume' >/dev/null
+expect '"paused":true,"level":1,"holder":null' settings
