@@ -139,6 +139,7 @@ static int look(struct ph_configure *configure, const struct ph_script *script,
             ph_client_expect_hubs(pass.client, &hubs->names);
         else if (ph_configuration_makes_first_hub(configure->place.lines))
             ph_configure_warn_of_order(script, &configure->sink.sink);
+        pass.run.checks_values = !hubs; /* in files that only a variable names */
         code = ph_run_look(&pass.run, script);
         configure->sink.quiet = false;
         if (hubs && code != canceled)

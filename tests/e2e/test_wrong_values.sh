@@ -44,6 +44,12 @@ echo 'hub set remembr=1' >"$DIR/extra"
 printf '%s\n' 'start d module=echo' 'try source extra' "let TELL /bin/true" 'hook add news exec=$TELL' >"$DIR/conf"
 expect_code 0 on n1 reload 'assert child d state = running'
 
+cp "$DIR/conf" "$DIR/good"
+printf '%s\n' 'let FILE extra' 'source $FILE' >"$DIR/conf"
+expect_code 1 on n1 reload
+has 'nothing was changed' "$DIR/err"
+mv "$DIR/good" "$DIR/conf"
+
 # A handler is not removed because its line has become wrong.
 sed -i 's|/bin/true|relative|' "$DIR/conf"
 expect_code 1 on n1 reload
