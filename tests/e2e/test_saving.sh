@@ -69,6 +69,16 @@ class Reluctant(Busy):
     def answer(self, verb, text, state):
         return b"later\n" if verb == "save" and not self.willing else super().answer(verb, text, state)
 
+class Lingering(Counter):
+    """Asks for time in each message, and does not end by itself."""
+    def call(self, text):
+        notify(b"EXTEND_TIMEOUT_USEC=600000000")
+        return super().call(text)
+    def run(self):
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        super().run()
+        signal.pause()
+
 class Wordy(Child):
     def call(self, text):
         raise ValueError("\u00e9" * 200)
@@ -186,9 +196,13 @@ eventually "$patience" eval 'at n1 -e "child asks" | grep -q waits'
 exits_on 5 n1 'migrate asks to n2 timeout=3s'
 goes_on asks n2
 
+rule "but not when that message is over"
+counts lingers Lingering shutdown=2s fdstore=1
+on n1 "migrate lingers to n2 timeout=${patience}s" 'stop lingers wait=no'
+
 rule "one that has put its move off is not killed for a long message"
 on n1 'hub set consent.interval=100ms consent.limit=1h'
-counts reluctant Reluctant shutdown=10m
+counts reluctant Reluctant shutdown=4s
 on n1 'migrate reluctant to n2 wait=no'
 eventually "$patience" has_event move_deferred reluctant
 keep_busy reluctant

@@ -11,6 +11,7 @@
 #include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/base/waiter.h"
+#include "engine/base/wheel.h"
 
 enum {
     PIECE_BYTES = 32 * 1024, /* bytes of a state in one line */
@@ -21,7 +22,7 @@ enum {
     WHY_BYTES = 200,
     SHOWN_BYTES = 40, /* of an invalid line */
     HUNG_MS = 1000,   /* time for the exit after the socket was closed */
-    BUSY_MS = 1000,   /* longest wait of a save for a program that has put the last one off */
+    MARGIN_MS = 1000, /* a save is taken back so long before the program would be killed */
     UNASKED_MAX = 64, /* after so many `consent` lines in a row … */
     PAUSE_MS = 20,    /* … the socket is not read for this time */
 };
@@ -199,7 +200,7 @@ static void ask_message(struct ph_child_protocol *protocol)
     if (!box)
         return;
     protocol->box = box;
-    protocol->box_begun = false;
+    protocol->box_begun = protocol->box_extended = false;
     ask(protocol, PH_CHILD_PROTOCOL_MESSAGE_ASKED, box->op ? "call" : "cast", box->data,
         box->length);
 }
@@ -252,11 +253,11 @@ static bool is_at_work(const struct ph_child_protocol *protocol)
 
 bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced, uint64_t limit_ms)
 {
-    uint64_t wait_ms = limit_ms / 2 < BUSY_MS ? limit_ms / 2 : BUSY_MS;
+    uint64_t wait_ms = limit_ms - (limit_ms / 4 < MARGIN_MS ? limit_ms / 4 : MARGIN_MS);
     if (!is_at_work(protocol))
         return false;
     if (protocol->defers && !forced)
-        ph_alarm_set(protocol->loop, &protocol->busy, ph_now_ms() + wait_ms);
+        ph_alarm_set(protocol->loop, &protocol->busy, ph_deadline(ph_now_ms(), wait_ms));
     else
         ph_alarm_cancel(&protocol->busy);
     protocol->wants_save = true;

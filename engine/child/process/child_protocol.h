@@ -81,6 +81,7 @@ struct ph_child_protocol {
 
     struct ph_message_box *box; /* the message that was not answered yet */
     bool box_begun;             /* a part of it was sent */
+    bool box_extended;          /* set by the owner: the program has asked for time since */
     bool box_returned;          /* the instance before has left it unread */
     struct ph_text out;         /* lines to send, from out_at on */
     size_t out_at;

@@ -84,6 +84,7 @@ static void take_watchdog(struct ph_process *process, const struct ph_notify *no
 static void take_more_time(struct ph_process *process, uint64_t more_ms)
 {
     ph_process_watchdog_extend(process, more_ms);
+    process->protocol.box_extended = true;
     if (process->ending != PH_PROCESS_STAYS)
         ph_process_ask_time(process, more_ms);
 }

@@ -169,16 +169,26 @@ int ph_process_protocol_open(struct ph_process *process, struct ph_packet *packe
     return 0;
 }
 
+/* What is left of the time that the program has asked for amid its present message. It cannot know
+ * that a save waits behind that, and ask again. */
+static uint64_t time_for_message_ms(const struct ph_process *process, uint64_t now_ms)
+{
+    bool same = process->protocol.box && process->protocol.box_extended;
+    return same && process->extended_ms > now_ms ? process->extended_ms - now_ms : 0;
+}
+
 bool ph_process_protocol_save(struct ph_process *process, bool forced)
 {
     uint64_t now_ms = ph_now_ms(), shutdown_ms = process->spec->shutdown_ms;
-    if (!ph_child_protocol_save(&process->protocol, forced, shutdown_ms))
+    uint64_t asked_ms = time_for_message_ms(process, now_ms);
+    if (!ph_child_protocol_save(&process->protocol, forced,
+                                asked_ms > shutdown_ms ? asked_ms : shutdown_ms))
         return false;
     process->saving = true;
     ph_process_watchdog_ease(process, PH_PROCESS_WINDS_UP);
     ph_check_spare(&process->check, ph_deadline(now_ms, shutdown_ms));
-    if (process->extended_ms > now_ms) /* amid a message it cannot know that it should ask again */
-        ph_process_ask_time(process, process->extended_ms - now_ms);
+    if (asked_ms)
+        ph_process_ask_time(process, asked_ms);
     return true;
 }
 
