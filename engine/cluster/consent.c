@@ -47,6 +47,15 @@ uint64_t ph_consent_defer(struct ph_hub *hub, struct ph_entry *entry, const char
     return pause_ms;
 }
 
+void ph_consent_limit_pause(const struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (!ph_consent_pauses(entry) || ph_entry_rare(entry)->retry_ms <= end_of_patience(hub, entry))
+        return;
+    struct ph_rare *rare = ph_entry_edit(entry);
+    rare->retry_ms = rare->refused_until_ms = end_of_patience(hub, entry);
+    rare->asks_ms = rare->asks_ms ? rare->retry_ms : 0;
+}
+
 /* The time since the refusal, so the pauses double. */
 uint64_t ph_consent_standby_pause_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {

@@ -20,11 +20,24 @@ uint64_t ph_consent_standby_pause_ms(const struct ph_hub *, const struct ph_entr
  * that it cannot keep two nodes busy. */
 void ph_consent_on_given(struct ph_hub *, struct ph_event *);
 
-/* The child is where it belongs: its next move has the whole limit again. */
+/* Is the entry's pause the one after a refusal of its child? */
+static inline bool ph_consent_pauses(const struct ph_entry *entry)
+{
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    return rare->deferred_ms && rare->retry_ms == rare->refused_until_ms;
+}
+
+/* Ends that pause when the move is forced, which is sooner once the node leaves. */
+void ph_consent_limit_pause(const struct ph_hub *, struct ph_entry *);
+
+/* The child is where it belongs: its next move begins at once, and has the whole limit again. */
 static inline void ph_consent_forget(struct ph_entry *entry)
 {
-    if (ph_entry_rare(entry)->deferred_ms)
-        ph_entry_edit(entry)->deferred_ms = 0;
+    if (!ph_entry_rare(entry)->deferred_ms)
+        return;
+    if (ph_consent_pauses(entry))
+        ph_entry_edit(entry)->retry_ms = 0;
+    ph_entry_edit(entry)->deferred_ms = 0;
 }
 
 #endif

@@ -94,7 +94,7 @@ static bool ends_early(const struct ph_hub *hub, const struct ph_entry *entry,
     if (rare->retry_ms == PH_NEVER)
         return urgency_of(hub) > URGENCY_NONE || ph_fit_is_down_here(child);
     /* Nor does the pause after a child's refusal outlast the deadline of a drain. */
-    if (rare->deferred_ms && rare->retry_ms == rare->refused_until_ms)
+    if (ph_consent_pauses(entry))
         return hub->cluster->members[0]->info.overdue;
     return rare->refused_by && rare->refused_by != target->slot;
 }
@@ -113,6 +113,7 @@ static void begin_anew_if_urgent(const struct ph_hub *hub, struct ph_entry *entr
 bool ph_move_pause_holds(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
 {
     begin_anew_if_urgent(hub, entry);
+    ph_consent_limit_pause(hub, entry);
     if (ph_entry_rare(entry)->retry_ms && ends_early(hub, entry, target))
         ph_entry_edit(entry)->retry_ms = 0;
     if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)

@@ -143,6 +143,36 @@ static void leaving_node_forces_in_time(void **state)
     fc_destroy(s.c);
 }
 
+/* The child has refused before the end of its node began, and is not due to be asked for long. */
+static void end_of_the_node_shortens_the_interval(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "shutdown.timeout=8s consent.interval=30s");
+    (void)fc_pin(s.c, 1, s.id, "n2");
+    fc_run(s.c, 1000);
+    struct ph_op *end = fake_shutdown(fc_hub(s.c, 0));
+    fc_run(s.c, 2500);
+    assert_int_equal(s.c->nodes[0]->asked, 1);
+    assert_int_equal(fc_wait(s.c, end, 2500), 0);
+    assert_string_equal(fc_state(s.c, s.id), "born n1 n2");
+    fc_destroy(s.c);
+}
+
+/* The refusal of a move that was called off does not delay the next one. */
+static void pause_ends_with_its_move(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "consent.interval=30s");
+    (void)fc_pin(s.c, 0, s.id, "n2");
+    fc_run(s.c, 1000);
+    assert_int_equal(fc_wait(s.c, fc_pin(s.c, 0, s.id, "n1"), 1000), 0);
+    s.c->nodes[0]->defers = false;
+    assert_int_equal(fc_wait(s.c, fc_pin(s.c, 0, s.id, "n3"), 1000), 0);
+    fc_destroy(s.c);
+}
+
 /* Two instances do not go on side by side because one of them is busy. */
 static void loser_of_two_instances_is_not_asked(void **state)
 {
@@ -236,6 +266,8 @@ int main(void)
         cmocka_unit_test(consent_does_not_undo_an_abort),
         cmocka_unit_test(move_is_forced_after_the_limit),
         cmocka_unit_test(leaving_node_forces_in_time),
+        cmocka_unit_test(end_of_the_node_shortens_the_interval),
+        cmocka_unit_test(pause_ends_with_its_move),
         cmocka_unit_test(node_that_only_asked_ends_at_once),
         cmocka_unit_test(loser_of_two_instances_is_not_asked),
         cmocka_unit_test(deadline_of_a_drain_ends_the_interval),
