@@ -543,8 +543,8 @@ struct ph_merge_info {
 
 /*
  * A kind of in-process child. All functions run on worker threads, for one child never two at a
- * time. A function that returns a negative code (or a code it must not return) fails the child, and
- * its supervisor acts; one that crashes takes the node with it: use an OS process for isolation.
+ * time. Except in `save` and `merge`, a negative code (or one that must not be returned) fails the
+ * child, and its supervisor acts. A crash takes the node with it: use an OS process for isolation.
  */
 struct ph_module {
     uint32_t abi;  /* PH_MODULE_ABI */
