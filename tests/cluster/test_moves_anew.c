@@ -65,6 +65,28 @@ static void replacement_gets_no_saved_state(void **state)
     }
 }
 
+/* A job that belongs elsewhere begins there, unless that would cost stored descriptors. */
+static void stored_state_outlives_the_replacement_by_a_job(void **state)
+{
+    (void)state;
+    for (unsigned stores = 0; stores < 2; stores++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(2, "");
+        fc_start_one(c, id);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, SOURCE), id), 1000), 0);
+        assert_int_equal(fc_wait(c, replace(c, SOURCE, id, "args=plain on=n2"), 1000), 0);
+        fc_settle(c);
+        ph_child_spec_rcu(fake_child(fc_hub(c, TARGET), id))->fdstore = stores;
+        size_t moves = fake_count_records(fc_hub(c, SOURCE), "child_moved");
+        (void)replace(c, SOURCE, id, "args=plain restart=transient");
+        fc_run(c, 1000);
+        fc_settle(c);
+        assert_int_equal(fc_where(c, id), SOURCE);
+        assert_int_equal(fake_count_records(fc_hub(c, SOURCE), "child_moved") - moves, stores);
+        fc_destroy(c);
+    }
+}
+
 /* The state and the replacement cross each other on the link. */
 static void target_refuses_a_replaced_state(void **state)
 {
@@ -215,6 +237,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(replacement_gets_no_saved_state),
+        cmocka_unit_test(stored_state_outlives_the_replacement_by_a_job),
         cmocka_unit_test(target_refuses_a_replaced_state),
         cmocka_unit_test(hanging_save_can_be_restarted),
         cmocka_unit_test(hanging_save_can_be_replaced),
