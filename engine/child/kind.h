@@ -103,6 +103,7 @@ enum ph_order_type {
      * hashes of its blocks. A kind that cannot copy does a SAVE. */
     PH_ORDER_COPY,
     PH_ORDER_CANCEL_SAVE, /* if it can be taken back, ph_kind_not_saved answers that order */
+    PH_ORDER_FORCE_SAVE,  /* that order counts as `forced` from now on, if the kind can do that */
     /* No instance exists, and the next one is to start on another node. Answered by
      * ph_kind_down_saved with what the kind has kept for it, or by another ph_kind_down. Only for
      * kinds with `keeps_state`. */
@@ -132,8 +133,7 @@ typedef int (*ph_look_fn)(const struct ph_spec *, const char *modules_dir, struc
 struct ph_kind {
     const char *name;   /* "module", "process" */
     size_t child_bytes; /* size of the kind's part of a child (ph_child_tail), zeroed */
-    /* ph_child_info.handled counts everything that an instance does: while it is 0, there is no
-     * state to lose. */
+    /* ph_child_info.handled counts all its work: while that is 0, there is no state to lose. */
     bool counts_work;
     bool keeps_state; /* keeps something after the end of an instance (PH_ORDER_UNLOAD) */
     bool loads_once;  /* a node that has run a child never lacks the module of its spec again */

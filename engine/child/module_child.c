@@ -111,6 +111,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
         demand_with(self, PH_MODULE_MERGE, order);
         break;
     case PH_ORDER_CANCEL_SAVE: /* a handler is not killed, so a late save loses nothing */
+    case PH_ORDER_FORCE_SAVE:  /* after a refusal it is asked again at once */
     case PH_ORDER_RENEW:       /* the child contains its epoch */
     case PH_ORDER_UPDATE:      /* the child contains its spec */
     case PH_ORDER_UNLOAD:      /* modules keep nothing after the end of an instance */

@@ -11,6 +11,8 @@
 
 /* The child is about to be asked. Is the move forced? */
 bool ph_consent_forces(struct ph_hub *, struct ph_entry *);
+/* The question may wait behind a long message, and the move be forced by then. */
+void ph_consent_look(struct ph_hub *, struct ph_entry *);
 /* The child has put its move off. Returns the time until it is asked again. */
 uint64_t ph_consent_defer(struct ph_hub *, struct ph_entry *, const char *why);
 /* The child has put its move off, and the next try has failed before it was asked, probably because

@@ -123,10 +123,9 @@ bool ph_cluster_hand_over(struct ph_hub *hub)
     bool nobody = hub->fenced || (cluster->in_view < 2 && !admits);
     if (nobody && !hub->stopping)
         return false;
-    if (!cluster->leaving) {
-        ph_move_windows_end_soon(hub);
+    ph_move_windows_end_soon(hub);
+    if (!cluster->leaving)
         cluster->leaving_ms = hub->now_ms;
-    }
     /* Also if no node can take the children: a node that joins now must not place children here. */
     cluster->leaving = true;
     ph_member_set_leaving(cluster->members[0], true);

@@ -47,7 +47,6 @@ static struct ph_rare *begin(struct ph_hub *hub, const struct ph_transfer *move,
 {
     struct ph_rare *rare = ph_entry_edit(move->entry);
     rare->pauses_last = by_child && move->left;
-    rare->failed_at = 0;
     rare->refused_by = 0;
     rare->retry_ms = hub->now_ms + ms;
     ph_due_scan_at(hub->cluster, rare->retry_ms);
@@ -108,6 +107,12 @@ static void begin_anew_if_urgent(const struct ph_hub *hub, struct ph_entry *entr
     ph_entry_edit(entry)->failed_at = 0;
     ph_move_try_now(entry);
     ph_fit_forget_refusals(entry);
+}
+
+void ph_move_pause_look(const struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->failed_at > urgency_of(hub))
+        ph_entry_edit(entry)->failed_at = (uint8_t)urgency_of(hub);
 }
 
 bool ph_move_pause_holds(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)

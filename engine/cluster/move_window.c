@@ -178,7 +178,9 @@ static bool is_retry(const struct ph_hub *hub, const struct ph_entry *entry,
 /* A child that is asked last may still put its move off for half of the time (consent.h). */
 void ph_move_windows_end_soon(struct ph_hub *hub)
 {
-    hub->cluster->moves.hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 4);
+    uint64_t hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 4);
+    if (!hub->cluster->leaving || hurry_ms < hub->cluster->moves.hurry_ms)
+        hub->cluster->moves.hurry_ms = hurry_ms; /* the option may be lower than at a `leave` */
 }
 
 /* A state that is still here when the time of a leave is up would be lost, and a process may need

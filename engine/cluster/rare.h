@@ -54,8 +54,8 @@ struct ph_rare {
     /* By move_pause.c, move_budget.c, move_source.c: */
     _Atomic uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user aborted it */
     bool pauses_last;          /* a last move waits for `retry_ms`, too */
-    uint8_t failed_at;   /* the node's urgency at the failure that began the pause; 0: none did */
-    uint16_t refused_by; /* the pause holds only for moves to that member; 0: for all */
+    uint8_t failed_at;         /* the node's least urgency since the last failed move; 0: none */
+    uint16_t refused_by;       /* the pause holds only for moves to that member; 0: for all */
 
     /* By move_time.c, after a move that has missed a time-out: */
     uint64_t save_ms, start_ms; /* what the child has needed here; 0: not known */

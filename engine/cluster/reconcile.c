@@ -28,6 +28,7 @@
 #include "engine/cluster/intents.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
+#include "engine/cluster/move_pause.h"
 #include "engine/cluster/move_time.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
@@ -492,6 +493,8 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
     if (ph_entry_has_rare(entry)) {
         ph_labels_review(hub, entry);
         ph_fit_review(hub, entry);
+        ph_move_pause_look(hub, entry);
+        ph_consent_look(hub, entry);
     }
     ph_cluster_note_own(hub, entry);
     if (ph_spread_is_used(hub, ph_entry_spec_rcu(entry)))

@@ -59,6 +59,12 @@ void ph_super_cancel_save(struct ph_child *child)
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_CANCEL_SAVE});
 }
 
+void ph_super_force_save(struct ph_child *child)
+{
+    if (ph_moving_is_saving(child))
+        ph_child_order(child, (struct ph_order){.type = PH_ORDER_FORCE_SAVE});
+}
+
 void ph_moving_from_starting(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (call->yields)

@@ -122,6 +122,7 @@ bool ph_super_was_failed(const struct ph_child *);
 void ph_super_start_on_return(struct ph_child *);
 /* Its move has become pointless: it goes on (`not_saved`) if its save can still be taken back. */
 void ph_super_cancel_save(struct ph_child *);
+void ph_super_force_save(struct ph_child *); /* the save under way may not be put off any more */
 /* For a new child: forgets the remembered one with its id; false: there is none. If that had its
  * spec, it is remembered again when it cannot be executed. */
 bool ph_super_take_place(struct ph_hub *, struct ph_child *);

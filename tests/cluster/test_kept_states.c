@@ -1,5 +1,5 @@
 /* A node leaves or ends, and a move goes badly: the state is kept, or its loss is told. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -168,10 +168,27 @@ static void rate_gives_way_on_an_ending_node(void **state)
     fc_destroy(c);
 }
 
+/* That quarter is of the present option, although a `leave` has begun under a longer one. */
+static void end_hurries_a_slow_leave(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "shutdown.timeout=5m move.rate=1");
+    fc_start(c, SOURCE, "a-[1..60]");
+    fc_settle(c);
+    (void)fc_leave(c, SOURCE);
+    assert_int_equal(fc_set(c, TARGET, "shutdown.timeout=8s\n"), 0);
+    fc_run(c, 1000);
+    (void)fake_shutdown(fc_hub(c, SOURCE));
+    fc_run(c, 3500);
+    assert_int_equal(fc_local(c, TARGET), 60);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leave_is_refused_if_the_state_would_be_lost),
+        cmocka_unit_test(end_hurries_a_slow_leave),
         cmocka_unit_test(loss_at_the_keeper_is_told),
         cmocka_unit_test(keeper_is_asked_again_at_the_end),
         cmocka_unit_test(leave_is_refused_for_a_temporary_child),

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/cluster/move.h"
 #include "tests/lib/fakecluster_many.h"
 
@@ -72,6 +73,52 @@ static void pauses_begin_anew_when_the_node_ends(void **state)
         assert_memory_equal(fc_state(c, id), "born n1", 7);
         fc_destroy(c);
     }
+}
+
+/* That holds also if the child has put a move off since the last failure. */
+static void refusal_of_the_child_keeps_no_long_interval(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=100ms");
+    fc_pin(c, 0, fc_start_one(c, id), "n2");
+    for (unsigned round = 0; round < 3; round++)
+        save_late(c, id);
+    c->nodes[0]->defers = true;
+    for (unsigned ms = 0; ms < 60000 && !fake_count_records(fc_hub(c, 0), "move_deferred");
+         ms += 100)
+        fc_run(c, 100);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "move_deferred"), 1);
+    c->nodes[0]->defers = false;
+    struct ph_op *end = fc_begin_end(c, 0);
+    save_late(c, id);
+    assert_int_equal(fc_wait(c, end, PH_MOVE_RETRY_MS + SOON_MS), 0);
+    assert_int_equal(fc_where(c, id), 1);
+    fc_destroy(c);
+}
+
+static struct ph_op *drain_at_once(struct fake_cluster *c)
+{
+    struct ph_op *drain = fc_drain(c, 0, "n1", true);
+    ph_container_of(c->nodes[0]->posts_last, struct fc_post, next)->event->place.deadline_ms = 1;
+    return drain;
+}
+
+/* The pause from a drain that was called off does not hold up the next one. */
+static void second_deadline_begins_anew(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=100ms");
+    fc_start_one(c, id);
+    drain_at_once(c);
+    for (unsigned round = 0; round < 4; round++)
+        save_late(c, id);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", false), SOON_MS), 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, drain_at_once(c), SOON_MS), 0);
+    assert_int_equal(fc_where(c, id), 1);
+    fc_destroy(c);
 }
 
 /* With the first protocol a target does not announce that it cannot run the child, so the pause
@@ -221,6 +268,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(drains_that_are_taken_back_cause_no_pause),
         cmocka_unit_test(pauses_begin_anew_when_the_node_ends),
+        cmocka_unit_test(refusal_of_the_child_keeps_no_long_interval),
+        cmocka_unit_test(second_deadline_begins_anew),
         cmocka_unit_test(refusal_holds_for_no_other_target),
         cmocka_unit_test(prepared_move_is_called_off_for_another_target),
         cmocka_unit_test(move_of_a_spread_child_is_called_off_when_it_may_stay),

@@ -62,12 +62,12 @@ class Busy(Counter):
         os.remove(FIFO)
 
 class Reluctant(Busy):
-    """Puts moves off until it has had a message."""
-    def cast(self, text):
-        self.willing = text == b"wait"
-        super().cast(text)
+    """Puts moves off once it has counted, until it is forced or has had the message `agree`."""
+    agrees = False
     def answer(self, verb, text, state):
-        return b"later\n" if verb == "save" and not self.willing else super().answer(verb, text, state)
+        self.agrees |= text == b"agree"
+        refuses = verb == "save" and not text and self.count and not self.agrees
+        return b"later\n" if refuses else super().answer(verb, text, state)
 
 class Lingering(Counter):
     """Asks for time in each message, and does not end by itself."""
@@ -207,7 +207,22 @@ on n1 'migrate reluctant to n2 wait=no'
 eventually "$patience" has_event move_deferred reluctant
 keep_busy reluctant
 eventually "$patience" eval 'at n1 -e migrations | grep -q "deferred.*busy with a message"'
+on n1 'send reluctant agree'
 goes_on reluctant n2
+
+rule "a deadline that passes during that message forces the save which waits behind it"
+on n1 'stop all'
+counts stubborn Reluctant shutdown=10m
+on n1 'migrate stubborn to n2 wait=no'
+eventually "$patience" has_event move_deferred stubborn
+keep_busy stubborn
+on n1 'send stubborn wait' 'wait child stubborn state = moving'
+exits_on 5 n1 'hub set migrate.timeout=1s' 'drain n1 deadline=1ms'
+on n1 'hub set migrate.timeout=1m'
+: >"$dir/unwell"
+on n1 "wait child stubborn node = n2 and running = 1 timeout=${patience}s" 'undrain n1'
+eventually "$patience" test -p "$dir/unwell"
+goes_on stubborn n2
 
 rule "one whose hot move is called off before it was asked to save is not disturbed"
 counts hot Busy shutdown=10m

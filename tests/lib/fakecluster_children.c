@@ -293,6 +293,7 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
         snapshot(node, child);
         break;
     case PH_ORDER_CANCEL_SAVE:
+    case PH_ORDER_FORCE_SAVE:
     case PH_ORDER_UNLOAD:
     case PH_ORDER_UPDATE:
     case PH_ORDER_SIGNAL:

@@ -664,6 +664,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
         update_child(child);
         break;
     case PH_ORDER_CANCEL_SAVE:
+    case PH_ORDER_FORCE_SAVE:
     case PH_ORDER_RENEW:
     case PH_ORDER_UNLOAD:
     case PH_ORDER_SIGNAL:

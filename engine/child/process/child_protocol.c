@@ -256,10 +256,8 @@ bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced, uin
     uint64_t wait_ms = limit_ms - (limit_ms / 4 < MARGIN_MS ? limit_ms / 4 : MARGIN_MS);
     if (!is_at_work(protocol))
         return false;
-    if (protocol->defers && !forced)
+    if (protocol->defers)
         ph_alarm_set(protocol->loop, &protocol->busy, ph_deadline(ph_now_ms(), wait_ms));
-    else
-        ph_alarm_cancel(&protocol->busy);
     protocol->wants_save = true;
     protocol->forced = forced;
     protocol->insists = false;
@@ -267,25 +265,33 @@ bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced, uin
     return true;
 }
 
-static bool takes_save_back(struct ph_child_protocol *protocol)
+static bool may_put_off(const struct ph_child_protocol *protocol)
 {
-    if (!protocol->wants_save || !is_at_work(protocol))
-        return false;
-    protocol->wants_save = false;
-    return true;
+    return protocol->defers && !protocol->forced;
 }
 
 void ph_child_protocol_cancel_save(struct ph_child_protocol *protocol)
 {
-    if (takes_save_back(protocol))
-        protocol->calls->not_saved(protocol, "it is busy with a message");
+    static const char why[] = "it is busy with a message";
+    if (!protocol->wants_save || !is_at_work(protocol))
+        return;
+    protocol->wants_save = false;
+    if (may_put_off(protocol))
+        protocol->calls->deferred(protocol, why);
+    else
+        protocol->calls->not_saved(protocol, why);
+}
+
+void ph_child_protocol_force_save(struct ph_child_protocol *protocol)
+{
+    protocol->forced = true;
 }
 
 static void stays_busy(struct ph_alarm *alarm)
 {
     struct ph_child_protocol *protocol = ph_container_of(alarm, struct ph_child_protocol, busy);
-    if (protocol->defers && takes_save_back(protocol))
-        protocol->calls->deferred(protocol, "it is busy with a message");
+    if (may_put_off(protocol))
+        ph_child_protocol_cancel_save(protocol);
 }
 
 /* ---- Receiving: the table of answers --------------------------------------------------------- */

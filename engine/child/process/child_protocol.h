@@ -118,8 +118,9 @@ void ph_child_protocol_pump(struct ph_child_protocol *);
  */
 PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced,
                                           uint64_t limit_ms);
-/* If that request was not sent yet, it never is, and `not_saved` is called. */
+/* If that request was not sent yet, it never is, and `not_saved` or `deferred` is called. */
 void ph_child_protocol_cancel_save(struct ph_child_protocol *);
+void ph_child_protocol_force_save(struct ph_child_protocol *); /* makes that request `forced` */
 /* The program was told to end, and has its time for that also if it closes its socket. */
 void ph_child_protocol_expect_end(struct ph_child_protocol *);
 /* Requests a copy of the state, when no other request is open. */

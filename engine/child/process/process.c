@@ -634,6 +634,9 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
     case PH_ORDER_CANCEL_SAVE:
         ph_child_protocol_cancel_save(&process->protocol);
         break;
+    case PH_ORDER_FORCE_SAVE:
+        ph_child_protocol_force_save(&process->protocol);
+        break;
     case PH_ORDER_UNLOAD:
         unload(process);
         break;
