@@ -259,15 +259,16 @@ bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced, uin
     if (protocol->defers)
         ph_alarm_set(protocol->loop, &protocol->busy, ph_deadline(ph_now_ms(), wait_ms));
     protocol->wants_save = true;
-    protocol->forced = forced;
+    protocol->forced = protocol->began_forced = forced;
     protocol->insists = false;
     ph_child_protocol_pump(protocol);
     return true;
 }
 
+/* Also if the save was forced meanwhile: the next one has its whole time. */
 static bool may_put_off(const struct ph_child_protocol *protocol)
 {
-    return protocol->defers && !protocol->forced;
+    return protocol->defers && !protocol->began_forced;
 }
 
 void ph_child_protocol_cancel_save(struct ph_child_protocol *protocol)

@@ -69,6 +69,7 @@ struct ph_child_protocol {
     bool wants_save;       /* "save" is to be sent when no request is open */
     bool wants_copy;       /* the same for "copy" */
     bool forced, insists;  /* that save may not be put off; the program was told so */
+    bool began_forced;     /* `forced` since it was requested */
     bool defers;           /* it has put a save off, and not consented since */
     bool just_asked;       /* nothing was read since the last request, so no line answers it */
     bool unread;           /* the program has ended without reading all of the last request */

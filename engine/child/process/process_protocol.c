@@ -82,6 +82,8 @@ static void protocol_insists(struct ph_child_protocol *protocol)
     uint64_t more_ms = process->spec->shutdown_ms;
     if (process->saving)
         ph_process_ask_time(process, more_ms);
+    if (process->saving && !protocol->began_forced) /* otherwise the hub has recorded it */
+        ph_kind_note(process->child, "move_forced", "its time ran out while it was being asked");
 }
 
 static void protocol_consents(struct ph_child_protocol *protocol)
