@@ -162,8 +162,8 @@ struct ph_kind {
     bool (*takes_messages)(const struct ph_spec *);
     /* Can instances of this spec be standby instances? */
     bool (*can_prepare)(const struct ph_spec *);
-    /* Hub's actor: would the instance act on that signal, and neither die of it nor ignore it?
-     * NULL: it would. */
+    bool (*stores_state)(const struct ph_child *); /* one that outlives instances; NULL: never */
+    /* Hub's actor: would the instance act on that signal, not die or ignore it? NULL: it would. */
     bool (*handles_signal)(const struct ph_child *, int signal_number);
     /* Any thread: how long the last instance that came up has needed. NULL: that is not timed. */
     uint64_t (*start_ms)(const struct ph_child *);

@@ -31,7 +31,7 @@ bool ph_consent_forces(struct ph_hub *hub, struct ph_entry *entry)
 void ph_consent_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     const struct ph_transfer *move = ph_entry_move(entry);
-    if (!ph_entry_rare(entry)->deferred_ms || !move || move->phase != PH_MOVE_SAVING)
+    if (!move || move->phase != PH_MOVE_SAVING)
         return;
     if (hub->cluster->members[0]->info.overdue || hub->now_ms >= end_of_patience(hub, entry))
         ph_super_force_save(ph_entry_child(entry));

@@ -11,7 +11,8 @@
 
 /* The child is about to be asked. Is the move forced? */
 bool ph_consent_forces(struct ph_hub *, struct ph_entry *);
-/* The question may wait behind a long message, and the move be forced by then. */
+/* The child has put its move off. The next question may wait behind a long message, and the move be
+ * forced by then. */
 void ph_consent_look(struct ph_hub *, struct ph_entry *);
 /* The child has put its move off. Returns the time until it is asked again. */
 uint64_t ph_consent_defer(struct ph_hub *, struct ph_entry *, const char *why);

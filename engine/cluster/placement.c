@@ -185,7 +185,7 @@ bool ph_cluster_begins_anew(const struct ph_hub *hub, const struct ph_entry *ent
     if (ph_cluster_is_other_kind(hub, entry, child))
         return true;
     if (!ph_spec_is_job(wanted) || wanted->every || ph_hub_guides(hub, wanted) ||
-        ph_child_takes_calls(child) || ph_child_spec_rcu(child)->fdstore || ph_entry_move(entry))
+        ph_child_takes_calls(child) || ph_super_stores_state(child) || ph_entry_move(entry))
         return false;
     if (ph_entry_more(entry)->pin && ph_cluster_owner(hub->cluster, entry) == 0)
         return false;

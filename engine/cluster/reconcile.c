@@ -293,6 +293,14 @@ static bool was_not_kept(const struct ph_hub *hub, const struct ph_entry *entry)
     return entry->left_not && !(hub->stopping && entry->may_stay);
 }
 
+static void leave_to_owner(struct ph_hub *hub, struct ph_child *child)
+{
+    if (ph_super_stores_state(child))
+        ph_hub_record_text(hub, "state_lost", child->id, child->cause,
+                           "it does not run, and starts elsewhere without its stored state");
+    ph_super_handle(hub, child, &(struct ph_super_call){.event = PH_SUPER_FENCE});
+}
+
 /* Removes a child that has nothing to be moved, so that its owner starts it: one that has failed
  * for good if this node is being emptied, and one that waits for others. If this node would start
  * it again, since the owner is not the starter, it stays here until it runs. Returns false if the
@@ -300,14 +308,13 @@ static bool was_not_kept(const struct ph_hub *hub, const struct ph_entry *entry)
 static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t owner)
 {
     const struct ph_member *self = hub->cluster->members[0];
-    struct ph_super_call call = {.event = PH_SUPER_FENCE};
     bool given_up = ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED;
     bool leaves = given_up && (self->leaving || self->info.draining);
     if (ph_super_waits(ph_entry_child(entry)) && ph_cluster_starter(hub->cluster, entry) == 0)
         return true;
     if ((leaves || ph_super_waits(ph_entry_child(entry))) &&
         !ph_super_keeps_state(ph_entry_child(entry)))
-        ph_super_handle(hub, ph_entry_child(entry), &call);
+        leave_to_owner(hub, ph_entry_child(entry));
     else if (!was_not_kept(hub, entry) || !ph_move_is_last(hub, entry, owner))
         return false;
     else if (hub->stopping) /* no node keeps it: it ends with this node, or holds a `leave` up */
@@ -416,14 +423,24 @@ static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
+static void review_pauses(struct ph_hub *hub, struct ph_entry *entry)
+{
+    /* On a node that leaves, a child without an owner is not misplaced, but has to go. */
+    if (!entry->misplaced && !hub->cluster->leaving)
+        ph_consent_forget(entry);
+    if (ph_entry_rare(entry)->deferred_ms)
+        ph_consent_look(hub, entry);
+    ph_move_pause_look(hub, entry);
+}
+
 /* Starts, stops, moves or merges the child, as far as that is this node's part. */
 static void correct(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_merge_check(hub, entry);
-    /* On a node that leaves, a child without an owner is not misplaced, but has to go. */
-    if (!entry->misplaced && !cluster->leaving)
-        ph_consent_forget(entry);
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    if (rare->deferred_ms || rare->failed_at)
+        review_pauses(hub, entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
     if (other) {
         ph_rivals_note(entry, other);
@@ -493,8 +510,6 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
     if (ph_entry_has_rare(entry)) {
         ph_labels_review(hub, entry);
         ph_fit_review(hub, entry);
-        ph_move_pause_look(hub, entry);
-        ph_consent_look(hub, entry);
     }
     ph_cluster_note_own(hub, entry);
     if (ph_spread_is_used(hub, ph_entry_spec_rcu(entry)))

@@ -597,6 +597,11 @@ bool ph_super_keeps_state(const struct ph_child *child)
     return child->supervision && child->supervision->unused.data;
 }
 
+bool ph_super_stores_state(const struct ph_child *child)
+{
+    return ph_child_kind(child)->stores_state && ph_child_kind(child)->stores_state(child);
+}
+
 bool ph_super_begins_anew(const struct ph_child *child)
 {
     return child->supervision && child->supervision->anew;

@@ -163,6 +163,7 @@ bool ph_super_would_wait(const struct ph_child *);
 
 /* Is there a state that the last instance could not load, and that waits for the next one? */
 bool ph_super_keeps_state(const struct ph_child *);
+bool ph_super_stores_state(const struct ph_child *); /* … or one that its program has stored? */
 /* Has no instance come up since a `restart`, which begins without a state? */
 bool ph_super_begins_anew(const struct ph_child *);
 

@@ -223,6 +223,16 @@ on n1 'hub set migrate.timeout=1m'
 on n1 "wait child stubborn node = n2 and running = 1 timeout=${patience}s" 'undrain n1'
 eventually "$patience" test -p "$dir/unwell"
 goes_on stubborn n2
+has_event move_forced stubborn || fail "it was forced silently"
+
+rule "a stored state that a given-up child leaves behind is reported, an empty store is not"
+on n1 'stop all'
+for id in stores empty; do
+    on n1 "start $id socket=yes fdstore=1 max_restarts=0 -- python3 $dir/kinds.py Storing" "migrate $id to n1"
+done
+on n1 'call stores x' 'signal all KILL' 'wait failed = 2' 'drain n1' 'undrain n1' 'stop all'
+has_event state_lost stores 'stored state' || fail "no loss was reported"
+! has_event state_lost empty || fail "nothing was stored"
 
 rule "one whose hot move is called off before it was asked to save is not disturbed"
 counts hot Busy shutdown=10m

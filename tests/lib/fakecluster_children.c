@@ -412,12 +412,18 @@ static uint64_t kid_start_ms(const struct ph_child *child)
     return has_args(ph_child_spec_rcu(child), "timed") ? FC_TIMED_START_MS : 0;
 }
 
+static bool kid_stores_state(const struct ph_child *child)
+{
+    return ph_child_spec_rcu(child)->fdstore;
+}
+
 #define KID_KIND                                                                            \
     .name = "kid", .may_lack = kid_may_lack, .child_bytes = sizeof(struct fc_kid),          \
     .init = kid_init, .fini = kid_fini, .order = kid_order, .can_prepare = kid_can_prepare, \
     .forward = kid_forward, .resume = kid_resume, .deliver = kid_deliver, .inspect = kid_inspect
 
-static const struct ph_kind kid_kind = {KID_KIND, .start_ms = kid_start_ms},
+static const struct ph_kind kid_kind = {KID_KIND, .start_ms = kid_start_ms,
+                                        .stores_state = kid_stores_state},
                             module_kind = {KID_KIND, .counts_work = true},
                             loaded_kind = {KID_KIND, .loads_once = true};
 

@@ -96,6 +96,8 @@ struct ph_process_info {
 void ph_process_inspect_any(const struct ph_process *, struct ph_process_info *);
 /* Time from the start, or the activation, of the last instance that came up until it did. */
 uint64_t ph_process_start_ms_any(const struct ph_process *);
+/* Has it stored a descriptor under the name "state"? */
+bool ph_process_stores_state_any(const struct ph_process *);
 /* Only the process id (0: none). Costs one load. */
 uint64_t ph_process_pid_any(const struct ph_process *);
 /* Does the main process catch that signal, block it or wait for signals? Reads /proc. */

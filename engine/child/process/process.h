@@ -124,6 +124,7 @@ struct ph_process {
     atomic_bool ready, mail_posted; /* a command to read `mail` is queued */
     atomic_ullong handled;          /* messages that the present or last instance was given */
     atomic_ullong start_ms;         /* see ph_process_start_ms_any */
+    atomic_bool stores_state;       /* `store` has PH_FD_STATE */
     atomic_int pid;
     pthread_mutex_t lock; /* guards ring, status and unwell */
     struct ph_logring ring;

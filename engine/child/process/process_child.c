@@ -161,6 +161,11 @@ static bool kind_handles_signal(const struct ph_child *child, int signal_number)
     return ph_process_handles_signal_any(process_of(child), signal_number);
 }
 
+static bool kind_stores_state(const struct ph_child *child)
+{
+    return ph_process_stores_state_any(process_of(child));
+}
+
 static uint64_t kind_start_ms(const struct ph_child *child)
 {
     return ph_process_start_ms_any(process_of(child));
@@ -205,6 +210,7 @@ const struct ph_kind ph_kind_process = {
     .takes_messages = takes_messages,
     .can_prepare = takes_messages,
     .handles_signal = kind_handles_signal,
+    .stores_state = kind_stores_state,
     .start_ms = kind_start_ms,
     .forward = kind_forward,
     .resume = kind_resume,

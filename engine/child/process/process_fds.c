@@ -9,6 +9,18 @@
 #include "engine/base/fds.h"
 #include "engine/child/process/process.h"
 
+/* Relaxed: nothing else is read through the flag. */
+static void publish_state(struct ph_process *process)
+{
+    atomic_store_explicit(&process->stores_state,
+                          ph_fdstore_find(&process->store, PH_FD_STATE) >= 0, memory_order_relaxed);
+}
+
+bool ph_process_stores_state_any(const struct ph_process *process)
+{
+    return atomic_load_explicit(&process->stores_state, memory_order_relaxed);
+}
+
 /* ---- From the program ------------------------------------------------------------------------ */
 
 /* May the node keep `fd`? That depends on its number, so it takes over that of a dead one. */
@@ -58,6 +70,7 @@ void ph_process_fds_take(struct ph_process *process, const struct ph_notify *not
         ph_fdstore_remove(&process->store, notify->fd_name);
     if (notify->store)
         store_fds(process, notify, sender);
+    publish_state(process);
 }
 
 /* ---- To the program -------------------------------------------------------------------------- */
@@ -143,6 +156,7 @@ int ph_process_fds_open(struct ph_process *process, struct ph_packet *packet,
     if (!ph_listen_serves(&process->listener, process->spec->listen))
         ph_process_unlisten(process);
     trim_store(process);
+    publish_state(process);
     int rc = make_listener(process, failure);
     if (rc < 0)
         return rc;
@@ -157,4 +171,5 @@ void ph_process_fds_drop(struct ph_process *process)
 {
     ph_listen_close(&process->listener);
     ph_fdstore_clear(&process->store);
+    publish_state(process);
 }
