@@ -69,8 +69,7 @@ void ph_cluster_tell_failure(const struct ph_child *, struct ph_text *why);
 bool ph_cluster_is_other_kind(const struct ph_hub *, const struct ph_entry *,
                               const struct ph_child *);
 /* Is it replaced by a stop here and a start as of a new child? One of another kind is. So is a
- * program without a state by a job that belongs elsewhere, since a move would make that run twice.
- */
+ * stateless program by a job that belongs elsewhere, since a move would make that run twice. */
 bool ph_cluster_begins_anew(const struct ph_hub *, const struct ph_entry *);
 
 #endif
