@@ -82,9 +82,12 @@ const struct ph_command *ph_command_find(const struct ph_statement *statement,
     char one[NAME_MAX_BYTES] = "", two[2 * NAME_MAX_BYTES] = "";
     const struct ph_word *words = statement->words;
     if (!words[0].quoted && words[0].length < sizeof one)
-        snprintf(one, sizeof one, "%s", words[0].text);
-    if (*one && statement->argv > 1 && !words[1].quoted && words[1].length < sizeof one)
-        snprintf(two, sizeof two, "%s %s", one, words[1].text);
+        memcpy(one, words[0].text, words[0].length);
+    if (*one && statement->argv > 1 && !words[1].quoted && words[1].length < sizeof one) {
+        char *end = stpcpy(two, one);
+        *end = ' ';
+        memcpy(end + 1, words[1].text, words[1].length);
+    }
     const struct ph_command *row = *two ? find_name(two) : NULL;
     if (!row && *one && !strchr(one, ' '))
         row = find_name(one);
