@@ -102,8 +102,8 @@ enum ph_order_type {
      * the memory of an earlier copy, which is used again. The final state then comes with the
      * hashes of its blocks. A kind that cannot copy does a SAVE. */
     PH_ORDER_COPY,
-    PH_ORDER_CANCEL_SAVE, /* if it can be taken back, ph_kind_not_saved answers that order */
-    PH_ORDER_FORCE_SAVE,  /* that order counts as `forced` from now on, if the kind can do that */
+    PH_ORDER_CANCEL_SAVE, /* takes a SAVE or COPY back, if possible: not saved, or deferred */
+    PH_ORDER_FORCE_SAVE,  /* makes a SAVE or COPY `forced` from now on, if possible */
     /* No instance exists, and the next one is to start on another node. Answered by
      * ph_kind_down_saved with what the kind has kept for it, or by another ph_kind_down. Only for
      * kinds with `keeps_state`. */

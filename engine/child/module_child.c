@@ -110,7 +110,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     case PH_ORDER_MERGE:
         demand_with(self, PH_MODULE_MERGE, order);
         break;
-    case PH_ORDER_CANCEL_SAVE: /* a handler is not killed, so a late save loses nothing */
+    case PH_ORDER_CANCEL_SAVE: /* a demand is never taken back */
     case PH_ORDER_FORCE_SAVE:  /* after a refusal it is asked again at once */
     case PH_ORDER_RENEW:       /* the child contains its epoch */
     case PH_ORDER_UPDATE:      /* the child contains its spec */

@@ -120,7 +120,7 @@ bool ph_super_is_idle(const struct ph_child *);
 bool ph_super_was_failed(const struct ph_child *);
 /* Such a child is asked to start: it does if its move fails. Does nothing to any other. */
 void ph_super_start_on_return(struct ph_child *);
-/* Its move has become pointless: it goes on (`not_saved`) if its save can still be taken back. */
+/* Its move has become pointless: it goes on if its save can still be taken back. */
 void ph_super_cancel_save(struct ph_child *);
 void ph_super_force_save(struct ph_child *); /* the save under way may not be put off any more */
 /* For a new child: forgets the remembered one with its id; false: there is none. If that had its

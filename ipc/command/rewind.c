@@ -100,6 +100,7 @@ static void read_origin(const struct witness *witness, const struct ph_record *r
     put_clue(witness->out, "child", 0, was);
 }
 
+/* A move names the other node by "from" or "to", a duplicate the one that stays. */
 static bool read_record(void *arg, const struct ph_record *record)
 {
     struct witness *witness = arg;

@@ -115,8 +115,7 @@ void ph_child_protocol_renew(struct ph_child_protocol *, uint64_t epoch);
 /* Sends the next request, if there is one and none is open. */
 void ph_child_protocol_pump(struct ph_child_protocol *);
 /* Requests the state, when no other request is open. Returns false if the program is not active.
- * One that has put the last save off, and stays busy, counts as doing so again before `limit_ms`.
- */
+ * If one that `defers` is still busy shortly before `limit_ms`, `deferred` is called instead. */
 PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced,
                                           uint64_t limit_ms);
 /* If that request was not sent yet, it never is, and `not_saved` or `deferred` is called. */
