@@ -585,7 +585,7 @@ static void loaded_state_comes_back_until_it_works(void **state)
         struct ph_text text = PH_TEXT_INIT;
         snprintf(script, sizeof script,
                  "trap '%s' TERM; while read -r verb text; do case $verb in load) echo ok >&3 ;; "
-                 "role) echo hangs ;; esac; done <&3",
+                 "role) sleep 1000 3>&- & echo hangs; wait ;; esac; done <&3",
                  ends[i]);
         ph_text_put(&text, "precious");
         contract_make_child(stage, real_shell_spec(script, "socket=yes"));

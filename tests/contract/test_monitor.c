@@ -500,14 +500,15 @@ static void job_that_has_succeeded_is_not_taken_for_stopped(void **state)
 /* The same with a socket. A job that ends because it has read `save` has not finished. */
 static void job_with_a_socket_has_succeeded_unless_it_was_saved(void **state)
 {
-    static const char script[] = "trap 'exit 0' TERM; exec <&$PROCHUB_SOCKET >&$PROCHUB_SOCKET;"
-                                 "read -r role; echo ok; read -r save";
+    /* A shell misses a signal that comes as its `read` begins, so it expects that in `wait`. */
+    static const char script[] = "trap 'exit 0' TERM; read -r role <&3; echo ok >&3; eval \"$0\"";
     for (unsigned i = 0; i < 3; i++) {
         struct place job, living;
         bool ends_first = i < 2;
         launch_starting(&living, *state);
         place_init(&job, *state);
-        LAUNCH(&job, "socket=yes", "restart=temporary", "--", "bash", "-c", script);
+        LAUNCH(&job, "socket=yes", "restart=temporary", "--", "sh", "-c", script,
+               ends_first ? "sleep 1000 3>&- & wait" : "read -r save <&3");
         place_await_up(&job);
         if (ends_first)
             kill_behind_stopped_keeper(&job, SIGTERM);

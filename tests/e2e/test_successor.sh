@@ -7,9 +7,9 @@ mkfifo "$DIR/may_end"
 cat >"$DIR/slow" <<END
 trap 'read line <$DIR/may_end; exit' TERM
 echo >>$DIR/starts
-while :; do read line; done
+sleep 1000 & wait
 END
-echo "start slow stdin=open shutdown=1h -- sh $DIR/slow" >"$DIR/conf"
+echo "start slow shutdown=1h -- sh $DIR/slow" >"$DIR/conf"
 let_end() { timeout "$SOON" sh -c 'echo >"$0"' "$DIR/may_end"; }
 has_started() { [ "$(wc -l <"$DIR/starts")" = "$1" ]; }
 # waits NAME OPTION...: such a start says that it waits.
