@@ -63,9 +63,10 @@ static bool is_unlock(const char *type)
 static void replay_earlier(struct replay *replay, const char *type, const char *text)
 {
     char lock[PH_NAME_MAX + 1];
-    snprintf(lock, sizeof lock, "%.*s", (int)strcspn(text, " "), text);
-    if (strcmp(type, "gate_expired") == 0 && *lock)
-        lock[strlen(lock) - 1] = '\0'; /* a colon follows the name */
+    int length = (int)strcspn(text, " ");
+    if (strcmp(type, "gate_expired") == 0 && length)
+        length--; /* a colon follows the name */
+    snprintf(lock, sizeof lock, "%.*s", length, text);
     if (strcmp(type, "gate_locked") == 0)
         memcpy(replay->locker, lock, sizeof lock);
     else if (is_unlock(type) && strcmp(lock, replay->holder) == 0)

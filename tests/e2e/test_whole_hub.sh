@@ -160,6 +160,8 @@ for verb in 'top by=node' nodes status; do
     expect_code 0 on full "$verb at=$before_stop"
     has 'history is whole only since' "$DIR/err"
 done
+expect_code 0 on full "hooks at=$before_stop"
+has 'events are no longer kept' "$DIR/err"
 
 # What was set before the dropped events still holds after them.
 full=$(moment)
@@ -167,3 +169,11 @@ settings() { on full "status at=$full" -o jsonl | grep -o '"paused.*"holder":[^,
 expect '"paused":true,"level":1,"holder":"old"' settings
 on full 'unlock name=old ; migrations resume' >/dev/null
 expect '"paused":true,"level":1,"holder":null' settings
+
+# A lock that has expired holds the gate no more, also with the longest name and at the same level.
+on full "lock name=${long:0:64} priority=1 for=300ms ; lock name=other priority=1 for=1h" >/dev/null
+has_expired() { on full 'events where type = gate_expired' | grep -q xxx; }
+eventually has_expired
+full=$(moment)
+on full 'unlock name=other' >/dev/null
+[[ $(settings) =~ \"level\":1,\"holder\":(null|\"other\")$ ]] || fail "the gate was $(settings)"
