@@ -24,6 +24,7 @@
 
 enum {
     SOCKETS_MAX = 4096, /* each channel needs three */
+    FDS_TO_START = 8,   /* for libzmq's threads, and its first socket */
     FRAMES_PER_WAIT = 256,
     EVENTS_PER_WAIT = 32,
 };
@@ -123,6 +124,9 @@ static int zmq_transport_start(const struct ph_transport_setup *setup, void **tr
     int rc = check_parsed(setup->listen, true, setup->keys, &address, error);
     if (rc != 0)
         return rc;
+    if (!ph_fds_are_free(PH_FDS_ALL, FDS_TO_START)) /* libzmq would abort */
+        return ph_error_set(error, PH_ELIMIT, "too few descriptors are left for the links: %s",
+                            PH_FDS_CURE);
     struct carrier *carrier = ph_alloc(sizeof *carrier);
     carrier->wake_fd = setup->wake_fd;
     carrier->called = true; /* a socket signals nothing before it was read once */

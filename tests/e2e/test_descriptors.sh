@@ -76,3 +76,11 @@ answers()
 }
 eventually answers
 expect 0 attach count
+
+# However few are left when the node begins to listen, it works or says why not. It does not abort.
+for limit in {12..30}; do
+    code=0
+    prlimit --nofile="$limit:$limit" -- "$PROCHUB" -e 'listen tcp://127.0.0.1:*' >"$DIR/out" 2>>"$DIR/few" || code=$?
+    ((code < 128)) || fail "with $limit descriptors: $(tail -n 1 "$DIR/few")"
+done
+has 'too few descriptors are left for the links' "$DIR/few"
