@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bench/ending.h"
@@ -15,10 +16,12 @@
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
+#include "engine/base/waiter.h"
 #include "ipc/language/script.h"
 #include "ipc/output/row.h"
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2, ROUNDS = 5, SECONDS_MAX = 60 };
+enum { SILENCE_MS = 5000 }; /* after which the next round is announced in any form */
 enum { STATES_USUAL = 256 << 20, STATES_MAX = 1 << 30 }; /* bytes of all children together */
 
 static const double SECONDS_MIN = 0.001; /* a shorter measurement may count nothing */
@@ -44,6 +47,7 @@ struct options {
     struct ph_bench_move move; /* 0: as in the case */
     bool quick, help;
     const struct ph_ending *ending; /* while the suites run */
+    uint64_t *spoke_ms;             /* likewise: the time of the last line of progress */
 };
 
 /* ---- Output -------------------------------------------------------------------------------- */
@@ -167,16 +171,32 @@ struct progress {
     const char *suite, *name;
 };
 
-/* Whoever waits sees what is being measured: in one line on a terminal, and elsewhere in a line for
- * each case of a table, which comes only at the end. */
+/* After `2>&1` a line of progress would spoil the rows for the program that reads them. */
+static bool is_error_apart(void)
+{
+    struct stat out, error;
+    return fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &error) == 0 &&
+           (out.st_dev != error.st_dev || out.st_ino != error.st_ino);
+}
+
+/* Whoever waits sees what is being measured: in one line on a terminal. Elsewhere there is a line
+ * for each case of a table, which comes only at the end, and one after a silence. */
 static void note_progress(void *arg, unsigned round)
 {
     const struct progress *at = arg;
+    const struct options *options = at->options;
     if (isatty(STDERR_FILENO)) /* without wrapping, since only the last row could be erased */
         fprintf(stderr, "\r\033[K\033[?7lround %u of %u, %s: %s\033[?7h", round + 1,
-                at->options->rounds, at->suite, at->name);
-    else if (is_table(at->options) && round == 0)
+                options->rounds, at->suite, at->name);
+    else if (is_table(options) && round == 0)
         fprintf(stderr, "measuring %s: %s\n", at->suite, at->name);
+    else if (ph_now_ms() - *options->spoke_ms >= SILENCE_MS &&
+             (is_table(options) || is_error_apart()))
+        fprintf(stderr, "measuring %s: %s, round %u of %u\n", at->suite, at->name, round + 1,
+                options->rounds);
+    else
+        return;
+    *options->spoke_ms = ph_now_ms();
 }
 
 static bool shapes_moves(const struct options *options)
@@ -218,7 +238,7 @@ static struct ph_bench_setup setup_of(const struct options *options,
 static int run_case(const struct options *options, const struct ph_bench_suite *suite,
                     const struct ph_bench_case *which, bool keys, struct ph_rows *rows)
 {
-    if (ph_ending_has_come(options->ending))
+    if (ph_ending_has_come(options->ending) || ferror(stdout))
         return PH_ECANCELED;
     struct ph_bench_setup setup = setup_of(options, which, keys);
     struct ph_bench_result results[PH_BENCH_FIGURES_MAX];
@@ -565,6 +585,7 @@ int ph_bench_main(int argc, char **argv)
         return list_suites(&options);
     struct ph_ending ending;
     options.ending = &ending;
+    options.spoke_ms = &(uint64_t){ph_now_ms()};
     ph_ending_hold(&ending);
     rc = run_suites(&options);
     ph_ending_release(&ending);

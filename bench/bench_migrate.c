@@ -5,6 +5,8 @@
  * is the bare pipeline of as many records with as much state. With --mode hot `migrate` also has
  * how long a child with more state does not answer, and what many of them need (blobs.h).
  */
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 #include "bench/blobs.h"
@@ -27,27 +29,46 @@ static struct ph_ids share_of(const struct ph_peers *peers, unsigned other)
     return ids;
 }
 
+/* The calls of --load have a thread of their own, so that the clock does not wait for them. */
+struct load {
+    struct ph_stage *stage;
+    pthread_t thread;
+    atomic_bool over;
+};
+
+static void *keep_calling(void *arg)
+{
+    struct load *load = arg;
+    for (uint64_t seed = 1; !atomic_load(&load->over); seed++)
+        ph_blobs_call_some(load->stage, seed, "check");
+    return NULL;
+}
+
 /* Returns the seconds from the first request until the last one is complete. */
 static double move_all(struct ph_peers *peers, enum ph_move_mode mode)
 {
     struct ph_op *moves[PH_PEERS_OTHERS_MAX];
     struct ph_ids shares[PH_PEERS_OTHERS_MAX];
     unsigned targets = peers->count;
-    uint64_t seed = 0;
+    const struct ph_bench_setup *setup = peers->stage.setup;
+    struct load load = {.stage = &peers->stage};
     for (unsigned i = 0; i < targets; i++)
         shares[i] = share_of(peers, i);
     uint64_t start_ns = ph_now_ns();
     for (unsigned i = 0; i < targets; i++) {
         const char node[] = {(char)('b' + i), '\0'};
         int rc = ph_migrate(peers->stage.hub, &shares[i], node, mode, &moves[i], NULL);
-        ph_bench_check(peers->stage.setup, rc, NULL);
+        ph_bench_check(setup, rc, NULL);
     }
-    for (unsigned i = 0; i < targets; i++) {
-        while (peers->stage.setup->move.load && !ph_op_is_done(moves[i]))
-            ph_blobs_call_some(&peers->stage, ++seed, "check");
+    if (setup->move.load && pthread_create(&load.thread, NULL, keep_calling, &load))
+        ph_bench_fail(setup, PH_EFAILED, "cannot start a thread");
+    for (unsigned i = 0; i < targets; i++)
         ph_stage_wait(&peers->stage, moves[i]);
-    }
-    return ph_stage_since(start_ns);
+    double seconds = ph_stage_since(start_ns);
+    atomic_store(&load.over, true);
+    if (setup->move.load)
+        pthread_join(load.thread, NULL);
+    return seconds;
 }
 
 static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, double *values)

@@ -27,6 +27,9 @@ row()
 { row a children/s 200; row b ms 200; row c ms 80; row e ms 100; } >new.json
 changes() { "$PROCHUB" bench compare old.json new.json -o tsv | cut -f2,6,8 | xargs; }
 expect 'a 2 better b 0.5 worse c 1.25 overlap e new d gone' changes
+sed '$s/}$/,"machine":{"cpu":"other","cores":1}}/' old.json >mixed.json
+expect_code 0 "$PROCHUB" bench compare old.json mixed.json
+has 'do not name the same machine' err
 head -c 150 new.json >cut.json
 expect_code 2 "$PROCHUB" bench compare old.json cut.json
 has 'cut.json: result 2 ' err
@@ -39,6 +42,9 @@ python3 -c '
 import xml.etree.ElementTree as tree
 words = list(tree.parse("out").getroot().itertext())
 assert "<a>&}" in words and "alone" not in words' || fail "the picture is wrong"
+sed '$s/}$/,"machine":{"cpu":"other","cores":1}}/' curve.json >mixed.json
+expect_code 0 "$PROCHUB" bench plot mixed.json
+has 'several machines' err
 
 # Cases that options make equal are measured once.
 curve_cases() { "$PROCHUB" bench curve --rounds 1 --mode cold --children 4 "$@" -o tsv | wc -l; }
@@ -167,3 +173,19 @@ for words in '' --help 'gate --rounds 1 --seconds 0.001 -o jsonl'; do
     mv err full.err
     expect 1 grep -c 'cannot write standard output: No space' full.err
 done
+
+# Then nothing more is measured: the last case would fail for its directory.
+TMPDIR=$DIR/none expect_code 1 into_full link --rounds 1 --seconds 0.001 --keys both -o jsonl
+mv err full.err
+expect 1 grep -c . full.err
+
+# A long run is not silent in any form.
+background long "$PROCHUB" bench gate --quick --rounds 50 --seconds 1 -o json
+SOON=60 eventually grep -q '^measuring gate: .*, round [0-9]* of 50$' long.log
+kill -TERM "$LAST"
+expect_code 143 wait "$LAST"
+
+# Too few descriptors are named at once, and as many as it asks for are enough.
+expect_code 1 prlimit --nofile=40:40 "$PROCHUB" bench migrate --quick --children 5 --nodes 5
+has '5 nodes need 60 descriptors' err
+expect_code 0 prlimit --nofile=60:60 "$PROCHUB" bench migrate --quick --children 5 --nodes 5

@@ -158,6 +158,14 @@ static void put_change(struct ph_rows *rows, const struct ph_saved_figure *old,
     ph_rows_end_row(rows);
 }
 
+static bool is_one_machine(const struct saved *saved, const char *machine)
+{
+    for (size_t i = 0; i < saved->count; i++)
+        if (strcmp(saved->figures[i].machine, machine) != 0)
+            return false;
+    return true;
+}
+
 static int compare(const struct saved *old, const struct saved *fresh, enum ph_form form,
                    struct ph_sink *sink)
 {
@@ -174,7 +182,8 @@ static int compare(const struct saved *old, const struct saved *fresh, enum ph_f
     for (size_t i = 0; i < old->count; i++)
         if (!find_same(fresh, old, i))
             put_change(rows, &old->figures[i], NULL);
-    if (strcmp(old->figures->machine, fresh->figures->machine) != 0)
+    if (!is_one_machine(old, old->figures->machine) ||
+        !is_one_machine(fresh, old->figures->machine))
         fputs("prochub bench: the files do not name the same machine: go by ratio_gain\n", stderr);
     return ph_rows_finish(rows);
 }
@@ -188,6 +197,8 @@ static int plot(const struct saved *saved, struct ph_sink *sink, struct ph_error
         return ph_error_set(
             error, PH_EUSAGE,
             "no case has several numbers of children: `prochub bench curve -o json` measures some");
+    if (!is_one_machine(saved, saved->figures->machine))
+        fputs("prochub bench: the file names several machines, the picture the first\n", stderr);
     int rc = sink->data(sink, picture.data, picture.length);
     ph_text_fini(&picture);
     return rc;
