@@ -101,7 +101,7 @@ static void port_that_is_closed_ends_the_program(void **state)
     int listener = bind_port("check=tcp://127.0.0.1:%u", key);
     place_init(&place, *state);
     LAUNCH(&place, key, "check.every=10ms", "check.failures=2", "--", "sh", "-c",
-           "trap 'echo bye; exit 0' TERM; echo armed; sleep 1000 & wait");
+           "sleep 1000 & trap 'echo bye; exit 0' TERM; echo armed; wait");
     assert_true(eventually(has_spoken, &place, SOON_MS));
     await_note(&place, "Connection refused");
     assert_int_equal(place_snapshot(&place).ups, 0);

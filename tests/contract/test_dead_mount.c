@@ -119,7 +119,7 @@ static void end_does_not_wait_for_a_dead_log(void **state)
     begin(&dead, *state);
     place_init(&place, dead.fixture);
     LAUNCH(&place, "--", "sh", "-c",
-           "trap 'echo last; exit 0' TERM; echo first; sleep 1000 & wait");
+           "sleep 1000 & trap 'echo last; exit 0' TERM; echo first; wait");
     assert_true(eventually(has_spoken, &place, SOON_MS));
     struct ph_spec *spec = ph_spec_create();
     assert_int_equal(ph_spec_set(spec, "log", dead.log + strlen("log="), &error), 0);

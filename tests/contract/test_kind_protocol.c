@@ -525,8 +525,8 @@ static void state_that_was_not_loaded_comes_back(void **state)
 static void stop_wins_over_a_save(void **state)
 {
     static const char script[] =
-        "trap 'echo error no >&3; exit 0' TERM; while read -r verb text; do "
-        "[ $verb != save ] || { echo asked; sleep 1000 & wait; }; echo ok >&3; done <&3";
+        "sleep 1000 & trap 'echo error no >&3; exit 0' TERM; while read -r verb text; do "
+        "[ $verb != save ] || { echo asked; wait; }; echo ok >&3; done <&3";
     struct contract_stage *stage = *state;
     contract_make_child(stage, real_shell_spec(script, "socket=yes"));
     contract_start(stage);
@@ -584,8 +584,8 @@ static void loaded_state_comes_back_until_it_works(void **state)
     for (size_t i = 0; i < PH_COUNT_OF(ends); i++) {
         struct ph_text text = PH_TEXT_INIT;
         snprintf(script, sizeof script,
-                 "trap '%s' TERM; while read -r verb text; do case $verb in load) echo ok >&3 ;; "
-                 "role) sleep 1000 3>&- & echo hangs; wait ;; esac; done <&3",
+                 "sleep 1000 3>&- & trap '%s' TERM; while read -r verb text; do "
+                 "case $verb in load) echo ok >&3 ;; role) echo hangs; wait ;; esac; done <&3",
                  ends[i]);
         ph_text_put(&text, "precious");
         contract_make_child(stage, real_shell_spec(script, "socket=yes"));

@@ -481,7 +481,7 @@ static void job_that_has_succeeded_is_not_taken_for_stopped(void **state)
         launch_starting(&living, fixture);
         place_init(&job, fixture);
         LAUNCH(&job, "alive=1h", "restart=temporary", "--", "sh", "-c",
-               "trap 'exit 0' TERM; sleep 1000 & : >\"$0\"; wait", fixture->file);
+               "sleep 1000 & trap 'exit 0' TERM; : >\"$0\"; wait", fixture->file);
         assert_true(eventually(has_set_its_trap, fixture, SOON_MS) &&
                     eventually(has_pid, &job, SOON_MS));
         assert_int_equal(unlink(fixture->file), 0);
@@ -501,14 +501,15 @@ static void job_that_has_succeeded_is_not_taken_for_stopped(void **state)
 static void job_with_a_socket_has_succeeded_unless_it_was_saved(void **state)
 {
     /* A shell misses a signal that comes as its `read` begins, so it expects that in `wait`. */
-    static const char script[] = "trap 'exit 0' TERM; read -r role <&3; echo ok >&3; eval \"$0\"";
+    static const char script[] = "sleep 1000 3>&- & trap 'exit 0' TERM; "
+                                 "read -r role <&3; echo ok >&3; eval \"$0\"";
     for (unsigned i = 0; i < 3; i++) {
         struct place job, living;
         bool ends_first = i < 2;
         launch_starting(&living, *state);
         place_init(&job, *state);
         LAUNCH(&job, "socket=yes", "restart=temporary", "--", "sh", "-c", script,
-               ends_first ? "sleep 1000 3>&- & wait" : "read -r save <&3");
+               ends_first ? "wait" : "read -r save <&3");
         place_await_up(&job);
         if (ends_first)
             kill_behind_stopped_keeper(&job, SIGTERM);

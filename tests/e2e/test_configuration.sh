@@ -105,7 +105,7 @@ eventually runs api
 # What is gone has ended before what is new starts, and other options reach a running child.
 cat >"$conf" <<END
 start web -- sleep 2000
-start first -- sh -c 'trap "seq 2000000 >/dev/null; echo ended >>$DIR/order; exit" TERM; : >$DIR/armed; tail -f /dev/null & wait'
+start first -- sh -c 'tail -f /dev/null & trap "seq 2000000 >/dev/null; echo ended >>$DIR/order; exit" TERM; : >$DIR/armed; wait'
 END
 expect_code 0 attach reload
 eventually runs first

@@ -112,9 +112,10 @@ expect 2 on c count
 
 # The instance of `slow` ends only when it may, and notes its version. Its replacement outlasts a stop.
 cat >"$DIR/slow" <<'END'
+/bin/sleep 1000 &
 trap 'read -r _ <"$2.may"; exit 0' TERM
 echo "$1" >"$2.version"
-/bin/sleep 1000 & wait
+wait
 END
 mkfifo "$DIR/slow.may"
 let_it_end() { timeout "$SOON" sh -c 'echo >"$0"' "$DIR/slow.may" || fail "slow was not told to end"; }

@@ -93,8 +93,9 @@ eventually test -e "$DIR/slow.clean"
 rm "$DIR/db"
 expect_code 0 attach 'stop api app'
 cat >"$DIR/leaver" <<'END'
+/bin/sleep 1000 &
 trap 'echo "$PROCHUB_ID" >>"$1"; exit 0' TERM
-: >"$1.$PROCHUB_ID"; /bin/sleep 1000 & wait
+: >"$1.$PROCHUB_ID"; wait
 END
 expect_code 0 attach "start db wait=no check='exec:test -e $DIR/db' check.every=10ms -- sh $DIR/leaver $DIR/left" \
     "start app after=db check='exec:test -e $DIR/left.app' -- sh $DIR/leaver $DIR/left" 'assert child app state = backoff'

@@ -11,7 +11,7 @@ node b "${linked[@]}" --hub default --hub other --join "$(endpoint_of a)"
 node stranger "${linked[@]}"
 mkfifo "$DIR/go"
 expect_code 0 on a 'wait nodes = 2' 'wait settled = true' 'drain a' \
-    "start slow shutdown=1m -- sh -c 'trap \"cat $DIR/go; exit\" TERM; touch $DIR/armed; tail -f /dev/null & wait'"
+    "start slow shutdown=1m -- sh -c 'tail -f /dev/null & trap \"cat $DIR/go; exit\" TERM; touch $DIR/armed; wait'"
 eventually test -e "$DIR/armed"
 expect_code 0 on a 'undrain a'
 background leaver "$PROCHUB" attach --name b -e leave
@@ -45,7 +45,7 @@ mkfifo "$DIR/end"
 : >"$DIR/ending.conf"
 node ending "${linked[@]}" --hub shop --hub other -c "$DIR/ending.conf"
 expect_code 0 on ending \
-    "start slow shutdown=1m -- sh -c 'trap \"cat $DIR/end; exit\" TERM; touch $DIR/set; tail -f /dev/null & wait'"
+    "start slow shutdown=1m -- sh -c 'tail -f /dev/null & trap \"cat $DIR/end; exit\" TERM; touch $DIR/set; wait'"
 eventually test -e "$DIR/set"
 background stopper "$PROCHUB" attach --name ending -e 'hub stop shop'
 expect_code 0 on ending 'wait stopping = 1'

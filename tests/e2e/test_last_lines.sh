@@ -92,7 +92,7 @@ has 'loud has moved to node n2 and ended: `tail`' "$DIR/held.log"
 
 # A hub that stops on another node gives its last lines and a warning, but no error when that node is
 # asked again. It is asked only if its leaving is seen late, hence the rounds.
-printf '%s\n' "trap 'echo bye; exit' TERM" 'echo begun' 'sleep 1000 & wait' >"$DIR/far"
+printf '%s\n' 'sleep 1000 &' "trap 'echo bye; exit' TERM" 'echo begun' wait >"$DIR/far"
 for hub in h1 h2 h3 h4; do
     on n1 "hub create $hub" >/dev/null
     on n2 "hub create $hub" "use $hub" 'wait nodes = 2 and settled = true' \

@@ -5,7 +5,7 @@
 echo "start setup restart=temporary alive=0 -- sh -c 'exit 3'" >"$DIR/prochub.conf"
 mkfifo "$DIR/go"
 exec {GO}<>"$DIR/go"
-printf '%s\n' "trap 'read -r _ <$DIR/go; exit' TERM" "echo ready" "sleep 1000 & wait" >"$DIR/slow"
+printf '%s\n' 'sleep 1000 &' "trap 'read -r _ <$DIR/go; exit' TERM" "echo ready" wait >"$DIR/slow"
 node n1 --state "$DIR/n1" -c "$DIR/prochub.conf"
 expect_code 0 on n1 'hub set remember=1500' 'start m-[1..1400] module=counter' 'stop m-*' \
     "start slow shutdown=1m -- sh $DIR/slow" 'wait child setup state = done'

@@ -5,10 +5,10 @@
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
 
 cat >"$dir/plain.sh" <<END
+tail -f /dev/null &
 trap 'echo promoted >>$dir/roles' USR1
 trap 'kill \$!; exit' TERM
 echo "\$PROCHUB_ROLE" >>$dir/roles
-tail -f /dev/null &
 while wait; [ \$? -gt 128 ]; do :; done
 END
 

@@ -239,7 +239,7 @@ counts hot Busy shutdown=10m
 keep_busy hot
 on n1 'hub set migration=hot hot.state_timeout=100ms' 'migrate hot to n2 wait=no'
 eventually "$patience" has_event move_aborted hot 'busy with a message'
-on n1 'migrations pause' 'hub set migration=cold' 'wait child hot state = running'
+on n1 'migrate hot to n1 wait=no' 'migrations pause' 'hub set migration=cold' 'wait child hot state = running'
 goes_on hot n1
 on n1 'stop all' 'migrations resume'
 

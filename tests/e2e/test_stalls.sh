@@ -41,9 +41,10 @@ eventually 30 has_beats 1
 
 rule "a program that is stopping, and blocks on its output meanwhile, is not killed"
 cat >"$dir/loud.sh" <<END
+tail -f /dev/null &
 trap 'kill -STOP $pid; seq 40000; touch $dir/clean; exit' TERM
 touch $dir/armed
-tail -f /dev/null & wait
+wait
 END
 at n1 -e "start loud shutdown=2s -- sh $dir/loud.sh" >/dev/null || fail "loud does not start"
 eventually 30 test -e "$dir/armed"

@@ -5,9 +5,10 @@
 # A start waits for the node that is ending, whose child ends when the test lets it. A signal ends the wait.
 mkfifo "$DIR/may_end"
 cat >"$DIR/slow" <<END
+sleep 1000 &
 trap 'read line <$DIR/may_end; exit' TERM
 echo >>$DIR/starts
-sleep 1000 & wait
+wait
 END
 echo "start slow shutdown=1h -- sh $DIR/slow" >"$DIR/conf"
 let_end() { timeout "$SOON" sh -c 'echo >"$0"' "$DIR/may_end"; }

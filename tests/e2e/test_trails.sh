@@ -46,7 +46,7 @@ done
 
 # Several children are followed until they have stopped, not only until they are told to.
 # The child takes a second to stop: longer than a follower without children waits for last lines.
-printf '%s\n' "trap 'sleep 1; echo bye; exit' TERM" 'echo begun' 'sleep 1000 & wait' >"$DIR/slow"
+printf '%s\n' 'sleep 1000 &' "trap 'sleep 1; echo bye; exit' TERM" 'echo begun' wait >"$DIR/slow"
 for place in n1 n2; do
     on n1 "start slow on=$place -- sh $DIR/slow" >/dev/null
     follow slow 'logs slo* follow'

@@ -102,7 +102,7 @@ kill -KILL "$LAST"
 expect_code 0 on stays 'wait nodes = 1 and unknown = 5 ; nodes' -o jsonl
 has '"name":"dies".*"state":"down".*"children":5,' "$DIR/out"
 
-brisk=(--listen 'tcp://127.0.0.1:*' --heartbeat 100ms --dead-after 2s --lease 1500ms)
+brisk=(--listen 'tcp://127.0.0.1:*' --heartbeat 100ms --dead-after 6s --lease 5s)
 start_second()
 {
     node back-b "${brisk[@]}" --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/back-a.log")"
