@@ -62,13 +62,6 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
     return same;
 }
 
-bool ph_line_awaits_adoption(const struct ph_hub *hub, const char *id, size_t length,
-                             const struct ph_spec *line)
-{
-    const struct ph_spec *wanted = ph_cluster_wanted_spec(hub, id, length);
-    return wanted && adopts(line, wanted);
-}
-
 bool ph_line_runs(const struct ph_hub *hub, const char *id, size_t length)
 {
     ph_rcu_enter();

@@ -48,10 +48,6 @@ void ph_hub_on_judge(struct ph_hub *, struct ph_event *);
 bool ph_line_holds(const struct ph_hub *, const char *id, size_t length,
                    const struct ph_spec *line);
 
-/* Does the child run with the words of the line, which has yet to adopt it? */
-bool ph_line_awaits_adoption(const struct ph_hub *, const char *id, size_t length,
-                             const struct ph_spec *line);
-
 /* Is the child wanted, in whatever state? For any thread. */
 bool ph_line_runs(const struct ph_hub *, const char *id, size_t length);
 

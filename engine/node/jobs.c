@@ -299,9 +299,6 @@ static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, s
     ph_outdated_release(hub, id, length);
     if (judged == PH_LINE_ENDED)
         ph_job_remember_line(hub, job, id, length);
-    /* Without a trace of the line, other nodes would take it for new after a stop. */
-    if (judged == PH_LINE_SAME && ph_line_awaits_adoption(hub, id, length, job->spec))
-        ph_cluster_restore_line(hub, id, length, job->spec);
     if (judged == PH_LINE_OLD)
         ph_hub_record(hub, "config_differs", id, job->cause,
                       "the hub has it with another spec: that stays");

@@ -7,20 +7,13 @@
 
 #include <cmocka.h>
 
-#include "engine/node/configured.h"
-
 #define LINE(words) "configured=yes " words
-
-static void apply_with(struct fake_cluster *c, unsigned node, const char *line,
-                       struct ph_start_options options)
-{
-    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, node), "y", line, options), 5000), 0);
-    fc_run(c, 100);
-}
 
 static void apply(struct fake_cluster *c, unsigned node, const char *line)
 {
-    apply_with(c, node, line, (struct ph_start_options){.if_exists = PH_IF_EXISTS_KEEP});
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_KEEP};
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, node), "y", line, options), 5000), 0);
+    fc_run(c, 100);
 }
 
 static struct fake_cluster *create(const char *options)
@@ -191,26 +184,6 @@ static void adoption_undoes_no_stop_beyond_a_partition(void **state)
     fc_destroy(c);
 }
 
-/* The line cannot adopt its child while a member is down. The stop comes after it all the same. */
-static void stop_outlasts_a_rolling_reload_without_adoption(void **state)
-{
-    (void)state;
-    const struct ph_start_options added = {.if_exists = PH_IF_EXISTS_KEEP,
-                                           .applied = PH_APPLIED_GONE};
-    for (unsigned first = 0; first < 2; first++) {
-        struct fake_cluster *c = fc_create_settled(3, "");
-        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "y", "args=1"), 2000), 0);
-        fc_kill(c, 2, false);
-        fc_settle(c);
-        apply_with(c, first, LINE("args=1"), added);
-        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, first), "y"), 2000), 0);
-        fc_run(c, 100);
-        apply_with(c, 1 - first, LINE("args=1"), added);
-        assert_int_equal(fc_where(c, "y"), FC_NOWHERE);
-        fc_destroy(c);
-    }
-}
-
 /* The node of the line has not heard of its end yet. */
 static void job_that_ends_as_its_line_comes_runs_once(void **state)
 {
@@ -237,7 +210,6 @@ int main(void)
         cmocka_unit_test(streamed_state_outlasts_an_edit),
         cmocka_unit_test(line_adopts_an_equal_child),
         cmocka_unit_test(adoption_undoes_no_stop_beyond_a_partition),
-        cmocka_unit_test(stop_outlasts_a_rolling_reload_without_adoption),
         cmocka_unit_test(job_that_ends_as_its_line_comes_runs_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
