@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <time.h>
 
+#include "engine/base/base.h"
+
 void ph_thread_block_signals(sigset_t *before)
 {
     static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS};
@@ -34,6 +36,31 @@ int ph_thread_start(pthread_t *thread, const char *name, void *(*run)(void *), v
     if (rc == 0)
         pthread_setname_np(*thread, name);
     return -rc;
+}
+
+static void *pass(void *lock)
+{
+    pthread_mutex_lock(lock);
+    pthread_mutex_unlock(lock);
+    return NULL;
+}
+
+int ph_threads_try(unsigned count)
+{
+    pthread_t threads[PH_THREADS_TRIED_MAX];
+    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    unsigned started = 0;
+    int rc = 0;
+    ph_assert(count <= PH_THREADS_TRIED_MAX);
+    pthread_mutex_lock(&lock);
+    while (started < count &&
+           (rc = ph_thread_start(&threads[started], "ph-trial", pass, &lock, 0)) == 0)
+        started++;
+    pthread_mutex_unlock(&lock);
+    while (started)
+        pthread_join(threads[--started], NULL);
+    pthread_mutex_destroy(&lock);
+    return rc;
 }
 
 bool ph_signal_is_ignored(int signal_number)

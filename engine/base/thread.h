@@ -24,6 +24,15 @@ void ph_thread_restore_signals(const sigset_t *before);
 PH_MUST_CHECK int ph_thread_start(pthread_t *, const char *name, void *(*run)(void *), void *arg,
                                   size_t stack_bytes);
 
+enum { PH_THREADS_TRIED_MAX = 8 };
+
+/* Can so many more threads run at once? Starts and ends them, for work that cannot fail halfway.
+ * Returns 0 or -errno. */
+PH_MUST_CHECK int ph_threads_try(unsigned count);
+
+/* The advice for operators if a thread cannot be started. */
+#define PH_THREADS_CURE "raise TasksMax= of its service, or `ulimit -u`"
+
 /* Is a signal ignored, as SIGHUP is under nohup? One that is blocked arrives at sigwait and
  * signalfd all the same, so whoever takes signals there has to ask. */
 bool ph_signal_is_ignored(int signal_number);

@@ -172,8 +172,7 @@ void ph_looks_begin(struct ph_looks *looks, ph_look_fn check, struct ph_spec *sp
     if (!joins && looks->threads < LOOKS_MAX)
         looks->threads += start_thread(looks);
     if (!looks->threads) /* else one of them takes the check when it is free */
-        end_locked(looks, take_locked(looks),
-                   "the node can start no thread: raise TasksMax= of its service, or `ulimit -u`");
+        end_locked(looks, take_locked(looks), "the node can start no thread: " PH_THREADS_CURE);
     pthread_mutex_unlock(&looks->lock);
 }
 

@@ -5,6 +5,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/thread.h"
 #include "engine/child/keeper/holder.h"
 #include "engine/child/process/monitor.h"
 #include "ipc/api/metrics_server.h"
@@ -87,12 +88,23 @@ static int start_links(struct ph_node *node, const struct ph_listen_options *opt
     return rc;
 }
 
+/* libzmq aborts if it gets no thread, and links that have begun cannot be taken back. */
+static int check_threads(struct ph_error *error)
+{
+    enum { THREADS = 5 }; /* two of libzmq, ph-links, ph-keys and ph-remote */
+    int rc = ph_threads_try(THREADS);
+    return rc ? ph_error_set(error, rc, "too few threads are left for the links: " PH_THREADS_CURE)
+              : 0;
+}
+
 static int link_node(struct frontend *frontend, const struct ph_listen_options *options,
                      struct ph_error *error)
 {
     struct ph_links *links;
     struct ph_remote *remote = NULL;
     int rc = check_options(options, error);
+    if (rc == 0)
+        rc = check_threads(error);
     if (rc == 0)
         rc = start_links(frontend->node, options, &links, error);
     if (rc)

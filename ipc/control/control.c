@@ -293,7 +293,8 @@ static void admit(struct ph_control *control, int fd)
     if (epoll_ctl(control->epoll_fd, EPOLL_CTL_ADD, fd, &event) < 0 ||
         ph_thread_start(&client->thread, "ph-client", serve, client, STACK_BYTES) < 0) {
         client->fd = dup(fd);
-        turn_away(fd, "refused: no memory or thread for one more connection\n");
+        turn_away(fd,
+                  "refused: no memory or thread for one more connection; " PH_THREADS_CURE "\n");
         free_client(client);
         return;
     }

@@ -1,6 +1,7 @@
 /* The shared library with linked nodes. */
 #include "tests/contract/results.h"
 
+#include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 
@@ -90,6 +91,27 @@ static void node_listens_after_a_refusal(void **state)
     run(one.shell, "start later-[1..20] module=counter", NULL);
     end(&one);
     end(&two);
+}
+
+/* No thread can have a stack of that size. libzmq would abort the program. */
+static void listen_without_threads_is_refused(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    struct ph_error error = {0};
+    pthread_attr_t usual, huge;
+    pthread_getattr_default_np(&usual);
+    pthread_attr_init(&huge);
+    pthread_attr_setstacksize(&huge, (size_t)1 << 60);
+    pthread_setattr_default_np(&huge);
+    int rc = ph_node_listen(one.node, NULL, &error);
+    pthread_setattr_default_np(&usual);
+    assert_true(rc < 0);
+    assert_non_null(strstr(error.text, "TasksMax="));
+    assert_int_equal(ph_node_listen(one.node, NULL, NULL), 0);
+    pthread_attr_destroy(&huge);
+    pthread_attr_destroy(&usual);
+    end(&one);
 }
 
 static bool see_instance(void *seen, const struct ph_instance_item *instance)
@@ -356,6 +378,7 @@ int main(void)
         cmocka_unit_test(dispatch_needs_no_names),
         cmocka_unit_test(dispatch_to_an_empty_name_is_refused),
         cmocka_unit_test(node_listens_after_a_refusal),
+        cmocka_unit_test(listen_without_threads_is_refused),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
         cmocka_unit_test(fenced_node_says_why_nothing_starts),
