@@ -42,7 +42,7 @@ conflicts()
 }
 
 for name in "${nodes[@]}"; do
-    start_behind "$name" --heartbeat 200 --dead-after 2s
+    start_behind "$name"
 done
 settled "${nodes[@]}"
 on n1 "start sum-[1..$count] module=counter args=merge=sum" "start own-[1..$count] module=counter"

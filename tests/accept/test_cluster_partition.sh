@@ -3,7 +3,6 @@
 # meanwhile, and that they are one hub again afterwards, with every wanted child once and no stopped one.
 . "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-rely_on_leases
 
 nodes=(n1 n2 n3)
 beats=9

@@ -3,7 +3,6 @@
 # nothing ever runs twice, under diverge nothing does once both sides have met again.
 . "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-rely_on_leases
 
 n=$(scaled 300)
 beats=12

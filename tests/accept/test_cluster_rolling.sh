@@ -4,7 +4,6 @@
 # and never are there two of one child. PH_ROUNDS=20 is the long form.
 . "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-rely_on_leases
 need flock
 
 nodes=(n1 n2 n3)

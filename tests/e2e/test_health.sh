@@ -81,8 +81,8 @@ while not os.path.exists(sys.argv[1] + ".may"):
 open(sys.argv[1] + ".clean", "w").close()
 END
 : >"$DIR/up"
-expect_code 0 attach "start slow restart=temporary ready=notify watchdog=2s shutdown=2s check='exec:test -e $DIR/up' check.every=10ms -- python3 $DIR/slow $DIR/slow" \
-    "start deaf shutdown=2500ms check='exec:test -e $DIR/deaf' -- sh -c 'trap \"\" TERM; : >$DIR/deaf; exec sleep 1000'"
+expect_code 0 attach "start slow restart=temporary ready=notify watchdog=4s shutdown=4s check='exec:test -e $DIR/up' check.every=10ms -- python3 $DIR/slow $DIR/slow" \
+    "start deaf shutdown=4500ms check='exec:test -e $DIR/deaf' -- sh -c 'trap \"\" TERM; : >$DIR/deaf; exec sleep 1000'"
 rm "$DIR/up"
 eventually test -e "$DIR/slow.told"
 expect_code 0 attach 'stop deaf'

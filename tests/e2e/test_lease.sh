@@ -3,7 +3,7 @@
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
 # Between the end of the lease and the start elsewhere a busy machine has time to end processes.
-FAST=(--heartbeat 200 --dead-after 5s --lease 1500 --hub default:partition=majority)
+FAST=(--heartbeat 200 --dead-after 7s --lease 3500 --hub default:partition=majority)
 
 # The endpoint in a node's ready line.
 endpoint_of()

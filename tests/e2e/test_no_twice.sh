@@ -23,6 +23,8 @@ END
 chmod +x "$DIR/child"
 
 declare -A PID=() KEEPER=()
+# A keeper that stays frozen after a failure would never end its processes.
+trap 'status=$?; kill -CONT "${KEEPER[@]}" 2>/dev/null; (exit $status); finish' EXIT
 
 # remember NODE: $LAST is that node; its keeper runs.
 remember()
@@ -69,7 +71,7 @@ for strategy in majority diverge; do
     SEEDS=()
     declare -A LISTEN=()
     for name in n1 n2 n3; do
-        node "$name" --listen 'tcp://127.0.0.1:*' --hub "default:partition=$strategy" \
+        node "$name" --listen 'tcp://127.0.0.1:*' --dead-after 8s --hub "default:partition=$strategy" \
             ${SEEDS:+--join "$(IFS=, && echo "${SEEDS[*]}")"}
         PID[$name]=$LAST
         LISTEN[$name]=$(endpoint_of "$name")
@@ -91,7 +93,7 @@ for strategy in majority diverge; do
             all_run "$other" "$third"
             no_clash "$strategy, taken over"
         fi
-        background "$victim" "$PROCHUB" node --name "$victim" --listen "${LISTEN[$victim]}" \
+        background "$victim" "$PROCHUB" node --name "$victim" --listen "${LISTEN[$victim]}" --dead-after 8s \
             --hub "default:partition=$strategy" --join "${LISTEN[$other]},${LISTEN[$third]}"
         if [ $((round % 2)) = 1 ]; then
             on "$other" 'wait nodes = 2 timeout=300ms' >/dev/null 2>&1 &&

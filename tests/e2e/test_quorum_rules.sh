@@ -10,7 +10,6 @@ says()
 }
 
 program service sleep
-rely_on_leases
 start_nodes n1 n2 n3
 on n1 "start s-[1..6] -- $dir/bin/service 1000"
 settled n1 n2 n3

@@ -26,17 +26,18 @@ await_beats()
     eventually 30 has_beats $(($(wc -l <"$dir/beats") + $1))
 }
 
-# The node has been stopped by a program of its own, at the moment that matters. 3 s later it goes on.
+# resume [BEATS]: the node has been stopped by a program of its own, at the moment that matters. So many
+# tenths of a second later it goes on.
 resume()
 {
     eventually 30 grep -q '^State:.*stopped' "/proc/$pid/status"
-    await_beats 30
+    await_beats "${1:-30}"
     kill -CONT "$pid"
 }
 
 node n1
 pid=${node_pid[n1]}
-at n1 -e "start pinger watchdog=2s -- python3 $dir/pinger.py $dir/beats" >/dev/null || fail "no pinger"
+at n1 -e "start pinger watchdog=4s -- python3 $dir/pinger.py $dir/beats" >/dev/null || fail "no pinger"
 eventually 30 has_beats 1
 
 rule "a program that is stopping, and blocks on its output meanwhile, is not killed"
@@ -49,7 +50,7 @@ END
 at n1 -e "start loud shutdown=2s -- sh $dir/loud.sh" >/dev/null || fail "loud does not start"
 eventually 30 test -e "$dir/armed"
 at n1 -e 'stop loud' >/dev/null &
-resume
+resume 50 # longer than the watchdog
 wait $! || fail "the stop has failed"
 [ -e "$dir/clean" ] || fail "it was killed before its clean-up"
 

@@ -6,8 +6,9 @@
 # shellcheck shell=bash
 
 heartbeat_ms=200
-dead_after_ms=2000
-lease_ms=1500
+# A pause of 2 s neither ends a lease nor uses up the time between its end and a takeover.
+dead_after_ms=5000
+lease_ms=3000
 # Under a sanitizer a node that works may be silent for long.
 if ! is_plain; then
     heartbeat_ms=500 dead_after_ms=6000 lease_ms=5000
@@ -16,13 +17,6 @@ fi
 patience=$((60 * (PH_SCALE > 1 ? 3 : 1)))
 declare -A node_endpoint=()
 node_order=()
-
-# rely_on_leases: before the first node. A pause of a second then neither ends a lease nor uses up the
-# time between its end and a takeover.
-rely_on_leases()
-{
-    ! is_plain || lease_ms=2500 dead_after_ms=4000
-}
 
 # start_node NAME [OPTION…]: a node with links, ready; its endpoint is in node_endpoint. It joins the
 # nodes that were started before, unless a --join is among the options.
