@@ -5,7 +5,7 @@
 # A start waits for the node that is ending, whose child ends when the test lets it. A signal ends the wait.
 mkfifo "$DIR/may_end"
 cat >"$DIR/slow" <<END
-sleep 1000 &
+tail -f /dev/null &
 trap 'read line <$DIR/may_end; exit' TERM
 echo >>$DIR/starts
 wait
