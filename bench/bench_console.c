@@ -56,7 +56,6 @@ static void *run_churn(void *arg)
         churn->changes += batch;
     } while (ph_waiter_sleep(churn->waiter, churn->began_ms + churn->changes / CHANGES_PER_MS) !=
              PH_ECANCELED);
-    ph_thread_leave();
     return NULL;
 }
 

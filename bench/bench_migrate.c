@@ -41,7 +41,6 @@ static void *keep_calling(void *arg)
     struct load *load = arg;
     for (uint64_t seed = 1; !atomic_load(&load->over); seed++)
         ph_blobs_call_some(load->stage, seed, "check");
-    ph_thread_leave();
     return NULL;
 }
 

@@ -47,7 +47,6 @@ static void *read_for_a_while(void *arg)
         at = at + count == reader->count ? 0 : at + count;
         reader->took = ph_stage_since(start_ns);
     } while (reader->took < reader->seconds);
-    ph_thread_leave();
     return NULL;
 }
 

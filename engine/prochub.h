@@ -7,9 +7,8 @@
  * hub.
  *
  * Threads. Every function of this header may be called from any thread unless its text says "in a
- * handler". A foreign thread becomes an RCU reader at its first call and must call
- * ph_thread_leave() before it ends. Lookups (ph_lookup, ph_count, ph_status, ph_send) never take a
- * lock and never wait for the hub.
+ * handler". A foreign thread is an RCU reader from its first call to its end. Lookups (ph_lookup,
+ * ph_count, ph_status, ph_send) never take a lock and never wait for the hub.
  *
  * Requests (ph_start, ph_stop, …) travel as events through the hub's queue and its gate to the hub,
  * the only writer of its state. They return a `struct ph_op`: wait for it, read it, put it.
@@ -137,7 +136,7 @@ uint64_t ph_node_uptime_ms(const struct ph_node *);
 /* Log files of children that were moved or removed are made again now, not within seconds. */
 void ph_node_reopen_logs(struct ph_node *);
 
-/* Ends the RCU registration of the calling thread, if it has one. */
+/* Optional: ends the RCU registration of the calling thread now, as its end would. */
 void ph_thread_leave(void);
 
 /* Loads a module from a shared object that exports `const struct ph_module prochub_module`. Refused

@@ -13,19 +13,16 @@
 
 static _Thread_local bool thread_joined;
 
+static struct {
+    pthread_once_t once;
+    pthread_key_t key; /* has a value in each thread that has joined, so end_thread is called */
+} thread_end = {.once = PTHREAD_ONCE_INIT};
+
 #ifdef PH_TSAN
 static char grace_period; /* the object by which ThreadSanitizer sees the order of grace periods */
 #endif
 
-void ph_rcu_join_thread(void)
-{
-    if (thread_joined)
-        return;
-    urcu_memb_register_thread();
-    thread_joined = true;
-}
-
-void ph_rcu_leave_thread(void)
+void ph_thread_leave(void)
 {
     if (!thread_joined)
         return;
@@ -33,9 +30,27 @@ void ph_rcu_leave_thread(void)
     thread_joined = false;
 }
 
-void ph_thread_leave(void)
+/* liburcu's list of readers points into each thread's own memory. If a thread ended as a reader,
+ * the next grace period would crash the process. */
+static void end_thread(void *joined)
 {
-    ph_rcu_leave_thread();
+    (void)joined;
+    ph_thread_leave();
+}
+
+static void create_key(void)
+{
+    ph_assert(pthread_key_create(&thread_end.key, end_thread) == 0);
+}
+
+void ph_rcu_join_thread(void)
+{
+    if (thread_joined)
+        return;
+    pthread_once(&thread_end.once, create_key);
+    ph_assert(pthread_setspecific(thread_end.key, &thread_joined) == 0);
+    urcu_memb_register_thread();
+    thread_joined = true;
 }
 
 #ifdef PH_TSAN

@@ -1,11 +1,10 @@
 /*
  * RCU (the memb flavour of liburcu), with annotations for ThreadSanitizer.
  *
- * All read sections and callbacks go through this file. A thread is registered with liburcu at its
- * first ph_rcu_enter, and must call ph_rcu_leave_thread before it ends. Inside a read section a
- * thread must not wait, do I/O, call hooks or call ph_rcu_synchronize, because it delays the
- * release of memory for all. Pointers that were found in a section are invalid after it, unless the
- * object has a reference count.
+ * All read sections and callbacks go through this file. A thread is registered with liburcu from
+ * its first ph_rcu_enter to its end. Inside a read section a thread must not wait, do I/O, call
+ * hooks or call ph_rcu_synchronize, because it delays the release of memory for all. Pointers that
+ * were found in a section are invalid after it, unless the object has a reference count.
  */
 #ifndef PH_ENGINE_BASE_RCU_H
 #define PH_ENGINE_BASE_RCU_H
@@ -19,7 +18,6 @@
 
 /* Any thread: registers the calling thread with liburcu, if it is not yet. */
 void ph_rcu_join_thread(void);
-void ph_rcu_leave_thread(void);
 
 /* Any thread: begins and ends a read section. Sections may be nested. Inline, because two calls
  * would be a quarter of the instructions of a lookup. */

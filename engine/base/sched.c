@@ -507,7 +507,6 @@ static void *worker_main(void *arg)
         start_watchdog(worker->sched);
     while (hired)
         hired = serve_slot(worker, worker->slot) && wait_hired(worker);
-    ph_rcu_leave_thread();
     return NULL;
 }
 
@@ -656,7 +655,6 @@ static void *watchdog_main(void *arg)
             nanosleep(&tick, NULL);
         }
     }
-    ph_rcu_leave_thread();
     return NULL;
 }
 

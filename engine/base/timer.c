@@ -66,7 +66,6 @@ static void *run(void *arg)
             sleep_locked(timers);
     }
     pthread_mutex_unlock(&timers->lock);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -125,7 +125,6 @@ static void *run(void *arg)
         check_locked(looks, look);
     looks->threads--;
     leave_locked(looks);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -523,7 +523,6 @@ static void *run(void *arg)
     copy->ended = true;
     pthread_cond_broadcast(&copy->changed);
     pthread_mutex_unlock(&copy->lock);
-    ph_thread_leave();
     if (abandoned)
         destroy(copy);
     return NULL;
@@ -550,7 +549,6 @@ static void *watch(void *arg)
                            copy->present && !late ? copy->late_ms : UINT64_MAX);
     }
     pthread_mutex_unlock(&copy->lock);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -177,7 +177,6 @@ static void *run(void *arg)
         forget_calls_locked(dir, calls);
     }
     pthread_mutex_unlock(&dir->lock);
-    ph_thread_leave();
     return NULL;
 }
 

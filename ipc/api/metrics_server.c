@@ -31,7 +31,6 @@ static unsigned answer(struct ph_metrics_server *server, const char *method, con
     /* Acquire: pairs with the release of the thread that starts the links. */
     struct ph_links *links = atomic_load_explicit(&server->linking->links, memory_order_acquire);
     ph_metrics_write(server->node, links, body);
-    ph_thread_leave(); /* the thread is libmicrohttpd's, which does not tell when it ends */
     return MHD_HTTP_OK;
 }
 

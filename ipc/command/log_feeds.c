@@ -100,7 +100,6 @@ static void *run(void *arg)
         .probes = &feed->probes,
     };
     int rc = session->place.ask(ph_session_remote(session), &question);
-    ph_thread_leave();
     pthread_mutex_lock(&feed->lock);
     feed->ended = feed->complete = true;
     feed->rc = rc;

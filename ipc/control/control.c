@@ -187,7 +187,6 @@ static void *serve(void *arg)
     }
     say_refusal(client);
     shutdown(client->fd, SHUT_RDWR);
-    ph_thread_leave();
     pthread_mutex_lock(&client->lock);
     client->ended = true;
     pthread_mutex_unlock(&client->lock);
@@ -562,7 +561,6 @@ static void *accept_clients(void *arg)
             listen_again(control, true);
         look_after_socket(control);
     }
-    ph_thread_leave();
     return NULL;
 }
 

@@ -134,7 +134,6 @@ static void *serve_run(void *arg)
     struct ph_remote_run *run = arg;
     struct ph_remote *remote = run->remote;
     say_exit(remote, run->peer, run->number, run_statement(run));
-    ph_thread_leave();
     pthread_mutex_lock(&remote->lock);
     run->ended = true;
     pthread_cond_signal(&remote->cond);
@@ -339,7 +338,6 @@ static void *serve(void *arg)
             rest_locked(remote);
     }
     pthread_mutex_unlock(&remote->lock);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -341,7 +341,6 @@ static void *links_main(void *arg)
     while (take_commands(links) >= 0) {
         /* Commands that arrived together with COMMAND_QUIT. */
     }
-    ph_thread_leave(); /* functions of the node may have used RCU on this thread */
     return NULL;
 }
 

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -372,9 +373,7 @@ static void *stop_node(void *arg)
 {
     struct stoppers *stoppers = arg;
     pthread_barrier_wait(&stoppers->ready);
-    bool stopped = ph_node_stop(stoppers->node);
-    ph_thread_leave();
-    return stopped ? arg : NULL;
+    return ph_node_stop(stoppers->node) ? arg : NULL;
 }
 
 /* As when a signal and the main loop both end an application. */
@@ -397,6 +396,51 @@ static void two_threads_may_stop_a_node(void **state)
     }
 }
 
+static void *look_up(void *hub)
+{
+    struct ph_child_info info;
+    return ph_lookup(hub, "e", &info) == 0 ? hub : NULL;
+}
+
+static void *look_up_and_leave(void *hub)
+{
+    void *found = look_up(hub);
+    ph_thread_leave();
+    return found;
+}
+
+static void *come_back(void *hub)
+{
+    return look_up_and_leave(hub) ? look_up(hub) : NULL;
+}
+
+/* The library keeps no pointer into a thread that has ended, with or without ph_thread_leave. The
+ * thread's own variables lie in its stack, which is unreadable afterwards. */
+static void thread_may_just_end(void **state)
+{
+    (void)state;
+    enum { STACK_BYTES = 4 << 20 };
+    void *(*const bodies[])(void *) = {look_up, look_up_and_leave, come_back};
+    for (size_t i = 0; i < sizeof bodies / sizeof *bodies; i++) {
+        struct embedded one = embed("n1", NULL);
+        pthread_attr_t attributes;
+        pthread_t thread;
+        void *found, *stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
+                                   MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+        assert_ptr_not_equal(stack, MAP_FAILED);
+        run(one.shell, "start e module=echo", NULL);
+        pthread_attr_init(&attributes);
+        assert_int_equal(pthread_attr_setstack(&attributes, stack, STACK_BYTES), 0);
+        assert_int_equal(pthread_create(&thread, &attributes, bodies[i], one.hub), 0);
+        assert_int_equal(pthread_join(thread, &found), 0);
+        pthread_attr_destroy(&attributes);
+        assert_non_null(found);
+        assert_int_equal(mprotect(stack, STACK_BYTES, PROT_NONE), 0);
+        end(&one); /* waits for a grace period, which looks at every reader */
+        munmap(stack, STACK_BYTES);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +454,7 @@ int main(void)
         cmocka_unit_test(shell_runs_script_after_script),
         cmocka_unit_test(no_hub_is_created_amid_a_stop),
         cmocka_unit_test(two_threads_may_stop_a_node),
+        cmocka_unit_test(thread_may_just_end),
         cmocka_unit_test_setup_teardown(keeper_is_found_beside_the_library, hide_path,
                                         restore_path),
     };

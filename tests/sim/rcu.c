@@ -9,7 +9,6 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/prochub.h"
 
 /* What was handed over, oldest first. The program has one thread. */
 static struct cds_wfcq_node *first, **last = &first;
@@ -20,14 +19,6 @@ struct waiting {
 };
 
 void ph_rcu_join_thread(void)
-{
-}
-
-void ph_rcu_leave_thread(void)
-{
-}
-
-void ph_thread_leave(void)
 {
 }
 

@@ -69,7 +69,6 @@ static void *sender_main(void *arg)
         if (number % BATCH == 0)
             sched_yield();
     }
-    ph_thread_leave();
     return NULL;
 }
 

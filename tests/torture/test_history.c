@@ -58,7 +58,6 @@ static void *read_all(void *arg)
         ph_rcu_exit();
         reader->broken = reader->broken || reader->last < known || oldest > reader->last + 1;
     } while (!written && !reader->broken);
-    ph_rcu_leave_thread();
     return NULL;
 }
 

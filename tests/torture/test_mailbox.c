@@ -83,7 +83,6 @@ static void *sender_main(void *arg)
             }
         }
     }
-    ph_thread_leave();
     return NULL;
 }
 
@@ -145,7 +144,6 @@ static void *incrementer_main(void *arg)
         while (ph_send(hub, "counter", "inc 1", 5))
             sched_yield();
     }
-    ph_thread_leave();
     return NULL;
 }
 

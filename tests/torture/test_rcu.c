@@ -13,7 +13,6 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
-#include "engine/prochub.h"
 
 enum { READERS = 2, ROUNDS = 20000 };
 
@@ -45,7 +44,6 @@ static void *read_until_over(void *arg)
             atomic_fetch_add_explicit(&arena->torn, 1, memory_order_relaxed);
         ph_rcu_exit();
     }
-    ph_thread_leave();
     return NULL;
 }
 
@@ -71,7 +69,6 @@ static void section_keeps_what_it_found(void **state)
     assert_int_equal(atomic_load_explicit(&arena.torn, memory_order_relaxed), 0);
     ph_free(ph_rcu_load(&arena.current));
     ph_rcu_barrier();
-    ph_thread_leave();
 }
 
 int main(void)

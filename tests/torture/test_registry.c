@@ -124,7 +124,6 @@ static void *reader_main(void *arg)
         }
         look_up(arena, ph_prng_below(&prng, IDS));
     }
-    ph_thread_leave();
     return NULL;
 }
 

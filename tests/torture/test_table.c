@@ -150,7 +150,6 @@ static void *read_all(void *arg)
         arena->missed += found != added / 2 || seen != added / 2;
         arena->walks++;
     } while (!atomic_load(&arena->stop));
-    ph_thread_leave();
     return NULL;
 }
 

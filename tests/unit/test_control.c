@@ -116,7 +116,6 @@ static int tear_down(void **state)
     snprintf(made, sizeof made, "%s/made", fixture->dir);
     int left = rmdir(made) | rmdir(fixture->dir); /* nothing stays behind */
     free(fixture);
-    ph_thread_leave();
     return left;
 }
 

@@ -114,7 +114,6 @@ static int tear_down(void **state)
     ph_directory_destroy(fixture->host.hub.directory);
     ph_free(atomic_load_explicit(&fixture->cluster.published, memory_order_relaxed));
     ph_free(fixture);
-    ph_thread_leave();
     return 0;
 }
 

@@ -55,7 +55,6 @@ static int tear_down(void **state)
     struct fixture *fixture = *state;
     ph_hub_put(fixture->hub);
     ph_node_destroy(fixture->node);
-    ph_thread_leave();
     return 0;
 }
 

@@ -216,7 +216,6 @@ static void *work(void *arg)
     pthread_mutex_unlock(&runner->lock);
     ph_run_fini(&run);
     ph_connection_close(&runner->connection);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -140,7 +140,6 @@ static void *watch(void *arg)
     }
     pthread_mutex_unlock(&source->lock);
     ph_connection_close(&source->watch);
-    ph_thread_leave();
     return NULL;
 }
 
@@ -249,7 +248,6 @@ static void *fetch(void *arg)
     }
     pthread_mutex_unlock(&source->lock);
     ph_connection_close(&source->fetch);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -84,7 +84,6 @@ static void *play(void *arg)
         write_beat(beat++ % BEATS, &prng, &script);
     } while (ph_waiter_sleep(demo->waiter, ph_now_ms() + BEAT_MS) != PH_ECANCELED);
     ph_text_fini(&script);
-    ph_thread_leave();
     return NULL;
 }
 

@@ -125,7 +125,6 @@ static void *report(void *arg)
         }
     } while (rest(service));
     ph_text_fini(&said);
-    ph_thread_leave();
     return NULL;
 }
 

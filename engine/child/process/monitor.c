@@ -146,7 +146,6 @@ static void *monitor_main(void *arg)
     ph_blocking_finish(monitor->closers, PH_PROCESS_CLOSE_MS);
     ph_logs_fini(&monitor->logs, monitor->log_losses);
     ph_memory_groups_fini(&monitor->groups);
-    ph_thread_leave(); /* the callbacks may have used RCU */
     return NULL;
 }
 
