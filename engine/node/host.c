@@ -616,16 +616,19 @@ static void post(struct ph_hub *hub, struct ph_event *event)
 /* Until when a new hub waits for other nodes, before it starts children that may run there. A hub
  * that is created long after the node's start gets answers from its peers at once, so a heartbeat
  * is enough. A node that is refused for its name may be let in soon (ph_cluster_meet_later). */
-static uint64_t meets_until_ms(const struct ph_node *node)
+static uint64_t meets_until_ms(struct ph_node *node)
 {
+    pthread_mutex_lock(&node->lock);
+    bool has_peers = node->peers != NULL;
+    pthread_mutex_unlock(&node->lock);
     uint64_t now_ms = ph_now_ms();
     uint64_t until_ms = node->started_ms + PH_JOURNAL_AWAIT * node->dead_after_ms;
     uint64_t refused_ms = atomic_load_explicit(&node->refused_ms, memory_order_relaxed);
-    if (refused_ms && !node->peers && until_ms < refused_ms + PH_NAME_TAKEN_MS)
+    if (refused_ms && !has_peers && until_ms < refused_ms + PH_NAME_TAKEN_MS)
         until_ms = refused_ms + PH_NAME_TAKEN_MS;
     if (!node->links.expects || until_ms < now_ms)
         until_ms = 0;
-    return !until_ms && node->peers ? now_ms + node->heartbeat_ms : until_ms;
+    return !until_ms && has_peers ? now_ms + node->heartbeat_ms : until_ms;
 }
 
 static struct ph_cluster_setup cluster_setup(const struct ph_host *host)
