@@ -144,7 +144,7 @@ bool ph_cluster_is_to_meet(const struct ph_hub *);
 
 /* What the whole hub wants of that id: NULL when it is stopped, or in a hub of one node. */
 struct ph_spec *ph_cluster_wanted_spec(const struct ph_hub *, const char *id, size_t length);
-/* It is not wanted, and once was: it was stopped, or has ended. */
+/* It is not wanted, and once was: it was stopped, or has ended. Both: any reader of RCU. */
 bool ph_cluster_was_stopped(const struct ph_hub *, const char *id, size_t length);
 /* The child goes on with that spec, here or on another node, if it differs only in how it is kept.
  */

@@ -102,7 +102,7 @@ static uint64_t get_newer(const struct ph_hub *hub, const char *id, size_t lengt
 
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)
 {
-    struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
+    struct ph_ended_line line = {.runs = ph_hub_directory(hub) ? get(hub, id, length, 0) : 0};
     if (!line.runs)
         return line;
     uint64_t once = get_newer(hub, id, length, PH_ENDED_LINE_ONCE);

@@ -174,7 +174,7 @@ void ph_cluster_publish(struct ph_hub *hub)
 
 const struct ph_members *ph_members_rcu(const struct ph_hub *hub)
 {
-    return hub->cluster ? ph_rcu_load(&hub->cluster->published) : NULL;
+    return ph_hub_directory(hub) ? ph_rcu_load(&hub->cluster->published) : NULL;
 }
 
 uint16_t ph_members_find(const struct ph_members *members, const char *name, size_t length)

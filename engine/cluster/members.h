@@ -112,8 +112,8 @@ struct ph_members {
     struct ph_member_info list[];
 };
 
-/* In a read section: the current list, valid until the section ends. NULL: the node has no
- * links. */
+/* In a read section: the current list, valid until the section ends. Any thread. NULL: the hub has
+ * no cluster half, or has not finished making it (ph_hub_directory). */
 const struct ph_members *ph_members_rcu(const struct ph_hub *);
 
 /* In a read section: the slot of the node with that name, or PH_NO_MEMBER. */

@@ -202,16 +202,20 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
         write_intent(hub, entry, &nobodys);
 }
 
+static const struct ph_entry *find_shown(const struct ph_hub *hub, const char *id, size_t length)
+{
+    const struct ph_directory *directory = ph_hub_directory(hub);
+    return directory ? ph_directory_find_rcu(directory, id, length) : NULL;
+}
+
 struct ph_spec *ph_cluster_wanted_spec(const struct ph_hub *hub, const char *id, size_t length)
 {
-    const struct ph_entry *entry =
-        hub->directory ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
+    const struct ph_entry *entry = find_shown(hub, id, length);
     return entry ? ph_entry_spec_rcu(entry) : NULL;
 }
 
 bool ph_cluster_was_stopped(const struct ph_hub *hub, const char *id, size_t length)
 {
-    const struct ph_entry *entry =
-        hub->directory ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
+    const struct ph_entry *entry = find_shown(hub, id, length);
     return entry && !ph_entry_spec_rcu(entry) && entry->clock;
 }

@@ -61,7 +61,7 @@ static const struct ph_kind *kind_of(const struct ph_spec *spec)
 static int check_kind(struct ph_hub *hub, const struct ph_spec *spec, struct ph_error *error)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     bool alone = !members || members->in_view < 2;
     ph_rcu_exit();
     return alone ? kind_of(spec)->check(&hub->child_host, spec, error) : 0;
@@ -370,7 +370,7 @@ static void copy_name(char *to, const char *from)
 static bool is_member(struct ph_hub *hub, const char *node)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     bool known = members ? ph_members_find(members, node, strlen(node)) != PH_NO_MEMBER
                          : strcmp(node, ph_host_of(hub)->node->name) == 0;
     ph_rcu_exit();

@@ -53,7 +53,7 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
     /* Whether another spec follows a stop is known only to the actor. */
     const struct ph_child *child =
-        hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
+        ph_hub_directory(hub) ? NULL : ph_registry_find_rcu(hub->registry, id, length);
     bool stops = child && ph_child_state(child) == PH_STATE_STOPPING;
     bool same = holds && !stops && ph_spec_equal(holds, line);
     if (same && ph_spec_adopts(line, holds)) /* a command has started it */
@@ -65,8 +65,8 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
 bool ph_line_runs(const struct ph_hub *hub, const char *id, size_t length)
 {
     ph_rcu_enter();
-    bool runs = hub->cluster ? ph_cluster_wanted_spec(hub, id, length) != NULL
-                             : ph_registry_find_rcu(hub->registry, id, length) != NULL;
+    bool runs = ph_hub_directory(hub) ? ph_cluster_wanted_spec(hub, id, length) != NULL
+                                      : ph_registry_find_rcu(hub->registry, id, length) != NULL;
     ph_rcu_exit();
     return runs;
 }

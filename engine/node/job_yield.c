@@ -94,7 +94,7 @@ bool ph_job_spares_gone(struct ph_hub *hub, struct ph_job *job, const char *id, 
 
 bool ph_job_is_wanted_rcu(const struct ph_hub *hub, const char *id, size_t length)
 {
-    if (hub->directory)
+    if (ph_hub_directory(hub))
         return ph_cluster_wanted_spec(hub, id, length) != NULL;
     return ph_registry_find_rcu(hub->registry, id, length) != NULL;
 }

@@ -136,7 +136,7 @@ static void put_pin(const struct ph_members *members, const struct ph_entry *ent
 static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct ph_text *out)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     struct ph_entry *entry =
         members ? ph_directory_find_rcu(ph_hub_directory(hub), row->info.id, strlen(row->info.id))
                 : NULL;

@@ -207,7 +207,7 @@ static void find_lack(struct ph_hub *hub, const struct ph_args *args, const stru
     struct ph_text lack = PH_TEXT_INIT;
     size_t cursor = 0;
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     for (size_t i = 0; members && !lack.length && i < (args->specs ? args->spec_count : 1); i++) {
         const struct ph_spec *spec = args->specs ? args->specs[i] : args->spec;
         const char *id = ph_ids_next(ids, &cursor, NULL);

@@ -305,7 +305,7 @@ struct ph_quorum ph_hub_quorum(struct ph_hub *hub)
 {
     struct ph_quorum quorum = {.seen = 1, .size = 1};
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     if (members)
         quorum = (struct ph_quorum){.partitioned = members->partitioned,
                                     .seen = members->quorum_seen,

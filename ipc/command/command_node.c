@@ -158,7 +158,7 @@ struct link_names {
 static void copy_link_names(struct link_names *names, struct ph_hub *hub)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     for (uint16_t slot = 0; members && slot < members->count; slot++) {
         const struct ph_member_info *info = &members->list[slot];
         if (!info->peer)

@@ -120,8 +120,7 @@ int ph_session_on_node(struct ph_session *session, const struct ph_word *word, c
     if (*here)
         return 0;
     ph_rcu_enter();
-    const struct ph_members *members =
-        ph_hub_directory(session->hub) ? ph_members_rcu(session->hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(session->hub);
     bool known = members && ph_members_find(members, node, strlen(node)) != PH_NO_MEMBER;
     ph_rcu_exit();
     if (!known)

@@ -42,9 +42,8 @@ static struct ph_gather_answer *new_answer(const char *node, bool reachable)
 static void list_others(struct ph_session *session, struct ph_gather_answer *last)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_session_remote(session) && ph_hub_directory(session->hub)
-                                           ? ph_members_rcu(session->hub)
-                                           : NULL;
+    const struct ph_members *members =
+        ph_session_remote(session) ? ph_members_rcu(session->hub) : NULL;
     for (uint16_t slot = 1; members && slot < members->count; slot++) {
         const struct ph_member_info *member = &members->list[slot];
         if (!member->in_view)
@@ -195,8 +194,7 @@ bool ph_gather_lacks(struct ph_session *session, const struct ph_gather *gather,
         if (strcmp(answer->node, node) == 0)
             return !answer->answered;
     ph_rcu_enter();
-    const struct ph_members *members =
-        ph_hub_directory(session->hub) ? ph_members_rcu(session->hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(session->hub);
     uint16_t slot = members ? ph_members_find(members, node, strlen(node)) : PH_NO_MEMBER;
     /* One without a generation has never run this hub. */
     bool down = slot != PH_NO_MEMBER && members->list[slot].generation;

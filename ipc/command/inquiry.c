@@ -54,8 +54,7 @@ size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,
 {
     size_t count = 0;
     ph_rcu_enter();
-    const struct ph_members *members =
-        ph_session_remote(session) && ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_session_remote(session) ? ph_members_rcu(hub) : NULL;
     for (uint16_t slot = 1; members && slot < members->count; slot++)
         if (members->list[slot].in_view)
             memcpy(names[count++], members->list[slot].name, PH_NAME_MAX + 1);

@@ -37,7 +37,7 @@ static struct members *copy_members(struct ph_hub *hub)
 {
     struct members *copy = NULL;
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     if (members) {
         copy = ph_alloc(sizeof *copy + members->count * sizeof *copy->list);
         copy->balances = members->leader != PH_NO_MEMBER;

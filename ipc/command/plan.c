@@ -112,7 +112,7 @@ static int change_members(struct ph_members *members, const struct ph_plan_chang
 static void count_quorum(struct ph_hub *hub, struct ph_plan *plan)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     if (members && members->quorum_needed && !members->partitioned && members->in_view > 1) {
         plan->left = members->in_view - 1u;
         plan->needed = members->quorum_needed_left;

@@ -112,7 +112,7 @@ bool ph_subject_is_replica(const struct ph_subject *subject)
 void ph_subject_open_rcu(struct ph_subject *subject, struct ph_hub *hub)
 {
     subject->hub = hub;
-    subject->members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    subject->members = ph_members_rcu(hub);
     subject->entry = NULL;
     subject->placement = NULL;
     subject->replica = NULL;

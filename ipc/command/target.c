@@ -77,7 +77,7 @@ static void list_nodes_rcu(const struct ph_members *members, struct ph_text *out
 static bool knows_node(struct ph_hub *hub, const char *name, struct ph_text *known)
 {
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    const struct ph_members *members = ph_members_rcu(hub);
     bool found = members && ph_members_find(members, name, strlen(name)) != PH_NO_MEMBER;
     if (members && !found)
         list_nodes_rcu(members, known);
