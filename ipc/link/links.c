@@ -145,12 +145,10 @@ static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub
             spread_keys(links);
         return;
     }
-    pthread_mutex_lock(&links->lock);
-    ph_links_service service = links->service;
-    void *arg = links->service_arg;
-    pthread_mutex_unlock(&links->lock);
-    if (service)
-        service(arg, peer, bytes, length);
+    pthread_mutex_lock(&links->serving);
+    if (links->service)
+        links->service(links->service_arg, peer, bytes, length);
+    pthread_mutex_unlock(&links->serving);
 }
 
 static void mesh_error(void *context, const char *endpoint, const char *text, bool usual)
@@ -500,6 +498,7 @@ static void free_links(struct ph_links *links)
         links->transport->stop(links->carrier);
     }
     pthread_cond_destroy(&links->parted);
+    pthread_mutex_destroy(&links->serving);
     pthread_mutex_destroy(&links->lock);
     close(links->wake_fd);
     ph_free(links->peers);
@@ -520,6 +519,7 @@ int ph_links_start(struct ph_node *node, const struct ph_links_config *config,
     ph_queue_init(&links->commands);
     ph_cond_init(&links->parted);
     pthread_mutex_init(&links->lock, NULL);
+    pthread_mutex_init(&links->serving, NULL);
     int rc = start_parts(links, config, error);
     if (rc != 0) {
         free_links(links);
@@ -648,10 +648,10 @@ void ph_links_each_error(struct ph_links *links,
 
 void ph_links_on_service(struct ph_links *links, ph_links_service fn, void *arg)
 {
-    pthread_mutex_lock(&links->lock);
+    pthread_mutex_lock(&links->serving);
     links->service = fn;
     links->service_arg = arg;
-    pthread_mutex_unlock(&links->lock);
+    pthread_mutex_unlock(&links->serving);
 }
 
 void ph_links_service_send(struct ph_links *links, uint64_t peer, struct ph_text *frame)

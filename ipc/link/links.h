@@ -90,7 +90,8 @@ void ph_links_each_error(struct ph_links *,
                          bool (*fn)(void *arg, const char *endpoint, const char *text), void *arg);
 
 /* Sets the function for frames to the node itself. It runs on the links' thread, so it has to be
- * quick; it may call ph_links_service_send. NULL: these frames are dropped. */
+ * quick; it may call ph_links_service_send. NULL: these frames are dropped. Waits for a call
+ * of the former function, so its `arg` may be freed afterwards. */
 typedef void (*ph_links_service)(void *arg, uint64_t peer, const void *bytes, size_t length);
 void ph_links_on_service(struct ph_links *, ph_links_service fn, void *arg);
 /* Queues a stream message for the node itself at the peer. Takes over the text. */

@@ -66,6 +66,9 @@ struct ph_links {
     struct ph_mesh_stats totals;
     struct ph_discovery_stats beacons;
     struct ph_link_errors errors;
+
+    /* Under `serving`, which is also held during the call. It comes before `lock`. */
+    pthread_mutex_t serving;
     ph_links_service service;
     void *service_arg;
 

@@ -223,6 +223,62 @@ static void second_listener_is_refused_and_joins_are_counted(void **state)
     ph_loop_wire_destroy(wire);
 }
 
+/* ---- The service function ------------------------------------------------------------------- */
+
+struct serving {
+    atomic_bool called, withdrawn;
+    bool withdrawn_early; /* while the function still ran */
+};
+
+static bool is_set(void *flag)
+{
+    return atomic_load((atomic_bool *)flag);
+}
+
+static void serve_slowly(void *arg, uint64_t peer, const void *bytes, size_t length)
+{
+    enum { CHANCE_MS = 200 };
+    struct serving *serving = arg;
+    (void)peer, (void)bytes, (void)length;
+    atomic_store(&serving->called, true);
+    serving->withdrawn_early = eventually(is_set, &serving->withdrawn, CHANCE_MS);
+}
+
+static bool has_peer(void *links)
+{
+    return ph_links_find_peer(links, "n0") != 0;
+}
+
+/* A node that ends frees the function's argument next, while other nodes may still be asking. */
+static void withdrawal_waits_for_the_service_function(void **state)
+{
+    (void)state;
+    struct ph_loop_wire *wire = ph_loop_wire_create();
+    struct ph_node *nodes[] = {new_node("n0"), new_node("n1")};
+    const struct ph_links_config config = {
+        .transport = ph_link_loop(), .transport_context = wire, .listen = "loop://*"};
+    struct serving serving = {0};
+    struct ph_links *links[2];
+    struct ph_text frame = PH_TEXT_INIT;
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(ph_links_start(nodes[i], &config, &links[i], NULL), 0);
+    struct ph_links *server = links[0], *client = links[1];
+    ph_links_on_service(server, serve_slowly, &serving);
+    assert_int_equal(ph_links_join(client, ph_links_endpoint(server), NULL), 0);
+    assert_true(eventually(has_peer, client, 60000));
+    ph_text_put(&frame, "question");
+    ph_links_service_send(client, ph_links_find_peer(client, "n0"), &frame);
+    assert_true(eventually(is_set, &serving.called, 60000));
+    ph_links_on_service(server, NULL, NULL);
+    atomic_store(&serving.withdrawn, true);
+    for (size_t i = 0; i < 2; i++) {
+        ph_links_stop(links[i]);
+        ph_node_destroy(nodes[i]);
+    }
+    ph_loop_wire_destroy(wire);
+    assert_false(serving.withdrawn_early);
+}
+
 /* ---- The beacon ----------------------------------------------------------------------------- */
 
 /* A datagram is read as it was written; a changed or cut one is malformed or says something else,
@@ -415,6 +471,7 @@ int main(void)
         cmocka_unit_test(links_without_keys_stay_on_this_machine),
         cmocka_unit_test(bad_configurations_are_refused),
         cmocka_unit_test(second_listener_is_refused_and_joins_are_counted),
+        cmocka_unit_test(withdrawal_waits_for_the_service_function),
         cmocka_unit_test(beacons_are_read_within_bounds),
         cmocka_unit_test(nodes_find_each_other_by_their_beacons),
         cmocka_unit_test(lasting_beacons_with_the_own_name_are_told),
