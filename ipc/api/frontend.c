@@ -109,10 +109,8 @@ static int link_node(struct frontend *frontend, const struct ph_listen_options *
         rc = start_links(frontend->node, options, &links, error);
     if (rc)
         return rc;
-    rc = ph_remote_start_links(frontend->node, links, &remote);
-    if (rc == 0)
-        ph_remote_set_lines(remote, frontend->place.lines);
-    else
+    rc = ph_remote_start_links(frontend->node, links, frontend->place.lines, &remote);
+    if (rc)
         ph_error_set(error, rc, "cannot serve other nodes: %s", ph_error_text(rc));
     atomic_store_explicit(&frontend->linking.remote, remote, memory_order_release);
     atomic_store_explicit(&frontend->linking.links, links, memory_order_release);

@@ -230,13 +230,8 @@ static void receive(void *arg, uint64_t peer, const void *bytes, size_t length)
     ph_remote_receive(arg, peer, bytes, length);
 }
 
-void ph_remote_set_lines(struct ph_remote *remote, struct ph_configuration *lines)
-{
-    /* Release: the list is complete for whoever reads the pointer. */
-    atomic_store_explicit(&remote->lines, lines, memory_order_release);
-}
-
-int ph_remote_start_links(struct ph_node *node, struct ph_links *links, struct ph_remote **result)
+int ph_remote_start_links(struct ph_node *node, struct ph_links *links,
+                          struct ph_configuration *lines, struct ph_remote **result)
 {
     static const struct ph_remote_port port = {.find = find_peer, .send = send_frame};
     struct ph_remote *remote;
@@ -244,6 +239,7 @@ int ph_remote_start_links(struct ph_node *node, struct ph_links *links, struct p
     if (rc < 0)
         return rc;
     remote->links = links;
+    remote->lines = lines;
     ph_links_on_service(links, receive, remote);
     *result = remote;
     return 0;

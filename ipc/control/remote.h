@@ -46,12 +46,12 @@ struct ph_remote_port {
 /* `port` is borrowed until ph_remote_stop. */
 PH_MUST_CHECK int ph_remote_start(struct ph_node *, const struct ph_remote_port *, void *context,
                                   struct ph_remote **);
-/* The same with the links of the node. Uses their service channel until it is stopped. */
 struct ph_links;
 struct ph_configuration;
-PH_MUST_CHECK int ph_remote_start_links(struct ph_node *, struct ph_links *, struct ph_remote **);
-/* What this node's configuration names, for other nodes that ask; it outlives the service. */
-void ph_remote_set_lines(struct ph_remote *, struct ph_configuration *);
+/* The same with the links of the node. Uses their service channel until it is stopped. `lines` is
+ * what this node's configuration names, for other nodes that ask, or NULL; it is borrowed too. */
+PH_MUST_CHECK int ph_remote_start_links(struct ph_node *, struct ph_links *,
+                                        struct ph_configuration *lines, struct ph_remote **);
 /* Cancels all statements that are served, and waits for them. No thread may be asking any more.
  * NULL is allowed. */
 void ph_remote_stop(struct ph_remote *);

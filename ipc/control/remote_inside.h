@@ -55,9 +55,9 @@ struct ph_remote {
     struct ph_node *node;
     const struct ph_remote_port *port;
     void *context;
-    struct ph_links *links;                   /* NULL: the port is not that of the links */
-    pthread_t thread;                         /* the thread of the serving side */
-    _Atomic(struct ph_configuration *) lines; /* what this node's configuration names, or NULL */
+    struct ph_links *links;         /* NULL: the port is not that of the links */
+    pthread_t thread;               /* the thread of the serving side */
+    struct ph_configuration *lines; /* what this node's configuration names, or NULL */
 
     pthread_mutex_t lock; /* guards the rest; never held while the port is called */
     pthread_cond_t cond;

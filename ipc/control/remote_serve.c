@@ -172,7 +172,7 @@ static struct ph_remote_run *read_run(struct ph_remote *remote, const char *byte
     run->sink = (struct ph_sink){.data = sink_data, .note = sink_note};
     ph_session_init(&run->session, remote->node, run->hub);
     run->session.served = true;
-    run->session.place.lines = atomic_load_explicit(&remote->lines, memory_order_acquire);
+    run->session.place.lines = remote->lines;
     return run;
 }
 
