@@ -525,7 +525,10 @@ void ph_node_expect_others(struct ph_node *node)
 {
     uint64_t until_ms = ph_now_ms() + PH_JOURNAL_AWAIT * node->dead_after_ms;
     atomic_store_explicit(&node->joins_until_ms, until_ms, memory_order_relaxed);
+    /* A hub that is being created may have read the former time, and is not in the list yet. */
+    pthread_mutex_lock(&node->creating);
     ph_node_each_hub(node, expect_others, NULL);
+    pthread_mutex_unlock(&node->creating);
 }
 
 struct awaiting {

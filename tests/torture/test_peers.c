@@ -14,6 +14,7 @@
 #include "engine/base/extras.h"
 #include "engine/base/rcu.h"
 #include "engine/base/thread.h"
+#include "engine/cluster/held_orders.h"
 #include "engine/cluster/members.h"
 #include "engine/node/configured.h"
 #include "engine/node/job_yield.h"
@@ -52,6 +53,11 @@ static void bind_links(struct links *links)
         .send = note, .queue = note, .room = no_bytes, .backlog = no_bytes};
     ph_node_bind_links(links->node, (struct ph_links_port_binding){&port, links, 0, 1},
                        "tcp://127.0.0.1:3", ph_node_incarnation(links->node));
+}
+
+static bool is_set(void *flag)
+{
+    return atomic_load_explicit((atomic_bool *)flag, memory_order_relaxed);
 }
 
 static void *report_peers(void *arg)
@@ -109,6 +115,54 @@ static void each_hub_greets_a_peer(void **state)
         create_amid_peers();
 }
 
+struct joiner {
+    struct ph_node *node;
+    pthread_t thread;
+    atomic_bool done;
+};
+
+static void *join(void *arg)
+{
+    struct joiner *joiner = arg;
+    ph_node_expect_others(joiner->node);
+    atomic_store_explicit(&joiner->done, true, memory_order_relaxed);
+    return NULL;
+}
+
+/* The join either ends before the hub is in the node's list, or waits for that. */
+static void join_meanwhile(void *arg, struct ph_hub *hub)
+{
+    enum { CHANCE_MS = 200 };
+    struct joiner *joiner = arg;
+    (void)hub;
+    assert_int_equal(ph_thread_start(&joiner->thread, "joiner", join, joiner, 0), 0);
+    (void)eventually(is_set, &joiner->done, CHANCE_MS);
+}
+
+static void say_if_awaits_seed(const struct ph_hub *hub, struct ph_text *reply)
+{
+    ph_text_put(reply, ph_orders_await_seed(hub) ? "waits" : "alone");
+}
+
+/* Otherwise its `drain` or `hub set` would run before it has met the other nodes. */
+static void hub_hears_of_a_join_during_its_creation(void **state)
+{
+    (void)state;
+    struct links links = {.node = real_node_with((struct ph_node_config){.dead_after_ms = 60000})};
+    struct joiner joiner = {.node = links.node};
+    const struct ph_new_hub wanted = {.name = "0", .prepare = join_meanwhile, .arg = &joiner};
+    struct ph_hub *hub;
+    struct ph_op *op;
+    bind_links(&links);
+    assert_int_equal(ph_hub_create_from(links.node, &wanted, &hub, NULL), 0);
+    pthread_join(joiner.thread, NULL);
+    assert_int_equal(ph_hub_inspect(hub, say_if_awaits_seed, &op), 0);
+    assert_int_equal(ph_op_wait(op, REAL_SOON_MS, NULL), 0);
+    assert_string_equal(ph_op_result(op)->reply, "waits");
+    ph_op_put(op);
+    real_end(hub, links.node);
+}
+
 struct asker {
     struct ph_hub *hub;
     struct ph_spec *line; /* of its children */
@@ -149,12 +203,6 @@ static void *ask_until_linked(void *arg)
     return NULL;
 }
 
-static bool has_begun(void *arg)
-{
-    struct asker *asker = arg;
-    return atomic_load_explicit(&asker->begun, memory_order_relaxed);
-}
-
 /* At `listen` the hub enters its children into a new directory. `reload` and `restart` must not ask
  * that before it is complete. */
 static void children_are_seen_throughout_listen(void **state)
@@ -167,7 +215,7 @@ static void children_are_seen_throughout_listen(void **state)
         pthread_t thread;
         real_start(asker.hub, "c-[0..9999]", real_spec("module=counter"));
         assert_int_equal(ph_thread_start(&thread, "asker", ask_until_linked, &asker, 0), 0);
-        assert_true(eventually(has_begun, &asker, REAL_SOON_MS));
+        assert_true(eventually(is_set, &asker.begun, REAL_SOON_MS));
         bind_links(&links);
         pthread_join(thread, NULL);
         ph_spec_put(asker.line);
@@ -180,6 +228,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_hub_greets_a_peer),
+        cmocka_unit_test(hub_hears_of_a_join_during_its_creation),
         cmocka_unit_test(children_are_seen_throughout_listen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
