@@ -56,6 +56,7 @@ void ph_cluster_on_linked(struct ph_hub *hub, struct ph_event *event)
     if (hub->stopping || hub->stopped)
         return;
     if (hub->cluster) {
+        hub->cluster->seeds = setup->seeds;
         ph_member_set_endpoint(hub->cluster->members[0], setup->endpoint);
         ph_cluster_publish(hub);
         return;

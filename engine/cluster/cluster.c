@@ -38,6 +38,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     hub->cluster = cluster;
     cluster->directory = hub->directory;
     cluster->generation = setup->generation;
+    cluster->seeds = setup->seeds;
     uint64_t began_ms = setup->began_ms ? setup->began_ms : hub->now_ms;
     hub->epoch_offset_ms = ph_incarnation_ms(setup->generation) - began_ms;
     hub->keeps_time = true;

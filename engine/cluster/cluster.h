@@ -78,6 +78,7 @@ struct ph_cluster_setup {
     uint64_t heartbeat_ms, dead_after_ms, lease_ms;
     uint64_t meets_until_ms; /* end of the wait for other nodes; 0: it starts alone */
     uint16_t expects;        /* how many of them it was told of */
+    uint64_t seeds;          /* hash of where it looks for them; 0: the node has no links */
     bool journal; /* the node has a journal: JOURNAL events with its content come first */
     /* Of a hub that has run alone (adopt.h): when it began, and the directory that it gets. */
     uint64_t began_ms;

@@ -10,18 +10,13 @@ static bool is_heir(const struct ph_member *member)
     return member->info.in_view && !member->leaving;
 }
 
-static uint64_t seeds_of(const struct ph_hub *hub)
-{
-    return hub->ports.link->seeds ? hub->ports.link->seeds(hub->ports.context) : 0;
-}
-
 void ph_heirs_pack(const struct ph_hub *hub, struct ph_text *record)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint32_t count = 0;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         count += is_heir(cluster->members[slot]);
-    ph_pack_uint(record, seeds_of(hub));
+    ph_pack_uint(record, cluster->seeds);
     ph_pack_array(record, count);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
@@ -43,7 +38,7 @@ void ph_heirs_read(struct ph_hub *hub, struct ph_unpack *record)
         ph_unpack_name(record, endpoint, sizeof endpoint);
         if (record->broken || ph_ids_add(heirs, name, strlen(name)) < 0)
             ph_unpack_fail(record);
-        else if (seeds && seeds == seeds_of(hub))
+        else if (seeds && seeds == hub->cluster->seeds)
             hub->ports.link->call(hub->ports.context, name, endpoint);
     }
 }

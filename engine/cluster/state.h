@@ -177,6 +177,9 @@ struct ph_cluster {
     /* By merge.c, conflict_requests.c: */
     struct ph_merges merges;
 
+    /* By adopt.c: */
+    uint64_t seeds; /* see ph_cluster_setup */
+
     /* By journal.c, journal_note.c, journal_past.c: */
     struct ph_journal journal;
 

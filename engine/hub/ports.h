@@ -79,7 +79,6 @@ struct ph_link_port {
     /* See link_port.h. These may be NULL. */
     uint64_t (*backlog)(void *context, uint64_t peer);
     void (*call)(void *context, const char *name, const char *endpoint);
-    uint64_t (*seeds)(void *context);
 };
 
 /* Calls to the journal; see journal_file.h. */

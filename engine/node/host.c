@@ -641,6 +641,7 @@ static struct ph_cluster_setup cluster_setup(const struct ph_host *host)
         .heartbeat_ms = node->heartbeat_ms,
         .dead_after_ms = node->dead_after_ms,
         .lease_ms = node->lease_ms,
+        .seeds = node->links.seeds,
         .journal = node->state != NULL,
     };
 }

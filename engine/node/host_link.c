@@ -73,12 +73,6 @@ static void link_call(void *context, const char *name, const char *endpoint)
     links->port->call(links->context, name, endpoint);
 }
 
-static uint64_t link_seeds(void *context)
-{
-    const struct ph_host *host = context;
-    return host->node->links.seeds;
-}
-
 const struct ph_link_port ph_host_link_port = {
     .send = link_send,
     .room = link_room,
@@ -86,5 +80,4 @@ const struct ph_link_port ph_host_link_port = {
     .reset = link_reset,
     .send_attached = link_send_attached,
     .call = link_call,
-    .seeds = link_seeds,
 };

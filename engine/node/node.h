@@ -39,7 +39,9 @@ struct ph_node {
     struct ph_modules *modules;
     struct ph_state_dir *state; /* state directory; NULL: the node keeps nothing on disk */
     struct ph_restart_queue restart_queue; /* all hubs share the restart rate */
-    struct ph_links_port_binding links; /* set before the first hub is created; no port: no links */
+    /* No port: no links. This and the next two change under `creating`. A hub reads the binding
+     * only after it was told of it, at its creation or by PH_EVENT_LINKED. */
+    struct ph_links_port_binding links;
     /* Endpoint at which others reach the node; "": it has no links. */
     char listen[PH_ENDPOINT_MAX + 1];
     uint64_t incarnation;            /* rises with each start of the node */
