@@ -232,3 +232,55 @@ int ph_includes_check(const struct ph_script *script, ph_script_check_fn check,
     ph_includes_fini(&includes);
     return rc;
 }
+
+/* ---- Exits ---------------------------------------------------------------------------------- */
+
+/* Looks at the statement alone. The files that it sources are added, for the caller to look at. */
+static bool may_exit_itself(const struct ph_script *script, const struct ph_statement *line,
+                            struct ph_includes *includes)
+{
+    struct ph_script_error error;
+    size_t first = includes->count;
+    if (line->count != 2 || !ph_word_is(&line->words[0], "source"))
+        return ph_word_is(&line->words[0], "exit");
+    if (line->words[1].variable ||
+        ph_includes_find(includes, ph_script_name(script), &line->words[1], &error) < 0)
+        return true;
+    for (size_t i = first; i < includes->count; i++) {
+        /* A missing file may be written by an earlier line. After `try` it is just optional. */
+        if (access(includes->paths[i], F_OK) < 0 ? !line->tolerated
+                                                 : ph_include_is_stream(includes->paths[i]))
+            return true;
+    }
+    return false;
+}
+
+/* `includes` has the files that are known not to, so that each is read once. */
+static bool may_exit(const struct ph_script *script, const struct ph_statement *line,
+                     struct ph_includes *includes)
+{
+    size_t first = includes->count;
+    bool may = may_exit_itself(script, line, includes);
+    for (size_t i = first; i < includes->count && !may; i++) {
+        struct ph_script *sourced = NULL;
+        struct ph_script_error error;
+        if (is_among(includes, i, includes->paths[i]) ||
+            parse(includes->paths[i], &sourced, &error))
+            continue;
+        for (size_t at = 0; sourced && at < ph_script_count(sourced) && !may; at++)
+            may = may_exit_itself(sourced, ph_script_at(sourced, at), includes);
+        ph_script_destroy(sourced);
+    }
+    return may;
+}
+
+size_t ph_script_before_exit(const struct ph_script *script)
+{
+    struct ph_includes includes = {0};
+    size_t count = 0;
+    while (count < ph_script_count(script) &&
+           !may_exit(script, ph_script_at(script, count), &includes))
+        count++;
+    ph_includes_fini(&includes);
+    return count;
+}

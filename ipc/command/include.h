@@ -40,4 +40,8 @@ typedef int (*ph_script_check_fn)(const struct ph_script *, struct ph_script_err
 PH_MUST_CHECK int ph_includes_check(const struct ph_script *, ph_script_check_fn check,
                                     struct ph_text *file, struct ph_script_error *);
 
+/* The number of statements before the first one that may end the script: `exit`, or a `source` that
+ * leads to one, or to a file whose text is not known yet. */
+size_t ph_script_before_exit(const struct ph_script *);
+
 #endif

@@ -677,16 +677,33 @@ static int check_values(const struct ph_statement *statement, struct ph_script_e
     return rc;
 }
 
-/* What follows `exit` never runs. */
-static int check_with_values(const struct ph_script *script, struct ph_script_error *error)
+static int check_first_values(const struct ph_script *script, size_t count,
+                              struct ph_script_error *error)
 {
     int rc = ph_script_check(script, error);
-    for (size_t i = 0; i < ph_script_count(script) && rc == 0; i++) {
-        if (ph_word_is(&ph_script_at(script, i)->words[0], "exit"))
-            break;
+    for (size_t i = 0; i < count && rc == 0; i++)
         rc = check_values(ph_script_at(script, i), error);
-    }
     return rc;
+}
+
+static int check_all_values(const struct ph_script *script, struct ph_script_error *error)
+{
+    return check_first_values(script, ph_script_count(script), error);
+}
+
+/* A wrong value does no harm behind an `exit`. If a file may not be reached, or not be run to its
+ * end, the values of all files are checked only when each is sourced. */
+static int check_ahead(const struct ph_run *run, const struct ph_script *script,
+                       struct ph_text *file, struct ph_script_error *error)
+{
+    size_t reached = run->checks_values ? ph_script_before_exit(script) : 0;
+    bool in_files = run->checks_values;
+    for (size_t i = reached; i < ph_script_count(script) && in_files; i++)
+        in_files = !ph_word_is(&ph_script_at(script, i)->words[0], "source");
+    int rc = check_first_values(script, reached, error);
+    return rc ? rc
+              : ph_includes_check(script, in_files ? check_all_values : ph_script_check, file,
+                                  error);
 }
 
 int ph_run_parse(struct ph_run *run, const char *name, const char *text, size_t length,
@@ -695,16 +712,13 @@ int ph_run_parse(struct ph_run *run, const char *name, const char *text, size_t 
     struct ph_script_error error = {.line = 1, .column = 1};
     struct ph_text memory = PH_TEXT_INIT, file = PH_TEXT_INIT;
     struct ph_encoded decoded;
-    ph_script_check_fn check = run->checks_values ? check_with_values : ph_script_check;
     *script = NULL;
     int rc = ph_script_decode((struct ph_encoded){text, length}, &memory, &decoded, &error);
     struct place place = make_place(run, name, decoded.text, decoded.length);
     if (!rc)
         rc = ph_script_parse(name, decoded.text, decoded.length, script, &error);
     if (!rc)
-        rc = check(*script, &error);
-    if (!rc)
-        rc = ph_includes_check(*script, check, &file, &error);
+        rc = check_ahead(run, *script, &file, &error);
     if (file.length)
         place = make_place(run, file.data, "", 0);
     if (rc) {

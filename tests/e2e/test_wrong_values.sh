@@ -27,6 +27,28 @@ rm "$DIR/ran"
 expect_code 2 "$PROCHUB" -e "try count ; let FILE $DIR/extra ; source \$FILE"
 [ ! -e "$DIR/ran" ] || fail "a line of a file with a wrong value has run"
 
+# A line that an `exit` comes before does no harm, in whichever file they stand.
+wrong='signal a HUPP'
+echo 'exit 7' >"$DIR/exits"
+echo 'source exits' >"$DIR/nested"
+echo "$wrong" >"$DIR/wrong"
+for ends in "source $DIR/exits" "source $DIR/nested" "try source $DIR/nested" "source $DIR/ex*ts" \
+    "let FILE $DIR/exits ; source \$FILE" "source /dev/stdin" 'exit 7' \
+    "start cp wait=exit -- cp $DIR/exits $DIR/later ; source $DIR/later"; do
+    for rest in "$wrong" "source $DIR/wrong"; do
+        rm -f "$DIR/later"
+        expect_code 7 "$PROCHUB" -e "$ends ; $rest" < <(echo 'exit 7')
+        rm -f "$DIR/later"
+        expect_code 7 "$PROCHUB" -e "$ends" -e "$rest" < <(echo 'exit 7')
+    done
+done
+echo count >"$DIR/plain"
+for script in "$wrong ; source $DIR/exits" "source $DIR/plain ; $wrong" "try source $DIR/none ; $wrong" \
+    "source $DIR/wrong ; exit"; do
+    expect_code 2 "$PROCHUB" -e "$mark ; $script"
+    [ ! -e "$DIR/ran" ] || fail "a line of '$script' has run"
+done
+
 # A node starts in spite of such a line, but takes no edit until it is mended.
 printf '%s\n' 'hub set remembr=1' 'hook add news' 'start a module=echo' >"$DIR/conf"
 expect_code 2 "$PROCHUB" node -c "$DIR/conf" --check

@@ -89,6 +89,7 @@ static int run_script(struct ph_program *program, struct ph_run *run,
 static int read_commands(struct ph_program *program)
 {
     const struct ph_options *options = program->options;
+    bool checks_values = program->run.checks_values;
     for (size_t i = 0; i < options->command_count; i++) {
         const char *text = options->commands[i];
         char name[32] = "-e"; /* "-e2" is the second of several */
@@ -98,8 +99,11 @@ static int read_commands(struct ph_program *program)
                                 &program->scripts[program->script_count]);
         if (code)
             return code;
-        program->script_count++;
+        const struct ph_script *script = program->scripts[program->script_count++];
+        if (ph_script_before_exit(script) < ph_script_count(script))
+            program->run.checks_values = false; /* the next ones may never run */
     }
+    program->run.checks_values = checks_values; /* for the files that they source */
     return 0;
 }
 
