@@ -95,7 +95,7 @@ struct ph_node_config {
      * heartbeat, is dead after dead_after of silence, and stops its children after `lease` without
      * a quorum. Three heartbeats must be shorter than dead_after, and lease shorter, too. */
     uint64_t heartbeat_ms, dead_after_ms, lease_ms;
-    /* Told every event of every hub, on a worker; must be quick. NULL: nobody listens. */
+    /* Told every event of every hub, on a worker or in ph_hub_create; must be quick. Or NULL. */
     void (*trace)(void *arg, const struct ph_hub *, const struct ph_record *);
     void *trace_arg;
     const char *labels; /* KEY or KEY=VALUE, joined by commas, for `on=` of children; NULL: none */

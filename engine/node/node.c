@@ -439,10 +439,20 @@ static int create_host(struct ph_node *node, const char *name, const struct ph_h
     return 0;
 }
 
+static bool expect_others(void *arg, struct ph_hub *hub)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_LEAVE);
+    (void)arg;
+    event->place.on = event->place.expects = true;
+    ph_host_post_system(ph_host_of(hub), event);
+    return true;
+}
+
 static int create_hub(struct ph_node *node, const struct ph_new_hub *wanted,
                       const struct ph_hub_options *options, struct ph_host **host,
                       struct ph_error *error)
 {
+    uint64_t joins_until_ms = atomic_load_explicit(&node->joins_until_ms, memory_order_relaxed);
     int rc = create_host(node, wanted->name, options, host, error);
     if (rc)
         return rc;
@@ -459,6 +469,8 @@ static int create_hub(struct ph_node *node, const struct ph_new_hub *wanted,
     ph_host_end_journal(*host);
     pthread_mutex_lock(&node->lock);
     list_locked(node, *host);
+    if (joins_until_ms != atomic_load_explicit(&node->joins_until_ms, memory_order_relaxed))
+        expect_others(NULL, &(*host)->hub);      /* a `join` has not found it in the list */
     ph_sched_wake(node->sched, &(*host)->actor); /* the hub handles the records that were read */
     bool missed = node->stops > 0;               /* a stop has begun while the journal was read */
     pthread_mutex_unlock(&node->lock);
@@ -512,23 +524,11 @@ void ph_node_each_hub(struct ph_node *node, bool (*fn)(void *arg, struct ph_hub 
     }
 }
 
-static bool expect_others(void *arg, struct ph_hub *hub)
-{
-    struct ph_event *event = ph_event_create(PH_EVENT_LEAVE);
-    (void)arg;
-    event->place.on = event->place.expects = true;
-    ph_host_post_system(ph_host_of(hub), event);
-    return true;
-}
-
 void ph_node_expect_others(struct ph_node *node)
 {
     uint64_t until_ms = ph_now_ms() + PH_JOURNAL_AWAIT * node->dead_after_ms;
     atomic_store_explicit(&node->joins_until_ms, until_ms, memory_order_relaxed);
-    /* A hub that is being created may have read the former time, and is not in the list yet. */
-    pthread_mutex_lock(&node->creating);
     ph_node_each_hub(node, expect_others, NULL);
-    pthread_mutex_unlock(&node->creating);
 }
 
 struct awaiting {

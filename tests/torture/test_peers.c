@@ -115,28 +115,11 @@ static void each_hub_greets_a_peer(void **state)
         create_amid_peers();
 }
 
-struct joiner {
-    struct ph_node *node;
-    pthread_t thread;
-    atomic_bool done;
-};
-
-static void *join(void *arg)
+/* As a trace may do, so the join must not wait for the creation. */
+static void join_meanwhile(void *node, struct ph_hub *hub)
 {
-    struct joiner *joiner = arg;
-    ph_node_expect_others(joiner->node);
-    atomic_store_explicit(&joiner->done, true, memory_order_relaxed);
-    return NULL;
-}
-
-/* The join either ends before the hub is in the node's list, or waits for that. */
-static void join_meanwhile(void *arg, struct ph_hub *hub)
-{
-    enum { CHANCE_MS = 200 };
-    struct joiner *joiner = arg;
     (void)hub;
-    assert_int_equal(ph_thread_start(&joiner->thread, "joiner", join, joiner, 0), 0);
-    (void)eventually(is_set, &joiner->done, CHANCE_MS);
+    ph_node_expect_others(node);
 }
 
 static void say_if_awaits_seed(const struct ph_hub *hub, struct ph_text *reply)
@@ -149,13 +132,11 @@ static void hub_hears_of_a_join_during_its_creation(void **state)
 {
     (void)state;
     struct links links = {.node = real_node_with((struct ph_node_config){.dead_after_ms = 60000})};
-    struct joiner joiner = {.node = links.node};
-    const struct ph_new_hub wanted = {.name = "0", .prepare = join_meanwhile, .arg = &joiner};
+    const struct ph_new_hub wanted = {.name = "0", .prepare = join_meanwhile, .arg = links.node};
     struct ph_hub *hub;
     struct ph_op *op;
     bind_links(&links);
     assert_int_equal(ph_hub_create_from(links.node, &wanted, &hub, NULL), 0);
-    pthread_join(joiner.thread, NULL);
     assert_int_equal(ph_hub_inspect(hub, say_if_awaits_seed, &op), 0);
     assert_int_equal(ph_op_wait(op, REAL_SOON_MS, NULL), 0);
     assert_string_equal(ph_op_result(op)->reply, "waits");
