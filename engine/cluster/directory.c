@@ -371,7 +371,7 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     /* The next child of that id is a new one, unless its row has overtaken the stop. */
     entry->ran &= wanted || entry->seen_epoch > intent->version.clock;
     entry->written &= intent->version.clock == entry->clock;
-    entry->clock = intent->version.clock;
+    __atomic_store_n(&entry->clock, intent->version.clock, __ATOMIC_RELAXED);
     const struct ph_terms terms = {
         .spec = wanted,
         .author = intent->version.author,
@@ -454,7 +454,7 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
                                       .pinned = {.clock = UINT64_MAX}};
     bool taken = ph_directory_want(directory, entry, &nothing, 0);
     ph_assert(taken); /* no other version is that high */
-    entry->clock = 0;
+    __atomic_store_n(&entry->clock, 0, __ATOMIC_RELAXED);
     set_pin(entry, (struct ph_version){0}, 0);
     entry->ran = false;
     ph_directory_forget_replicas(directory, entry);

@@ -91,13 +91,18 @@ void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
         review_dropped(hub, entry);
 }
 
+static uint64_t clock_of(const struct ph_entry *setting)
+{
+    return __atomic_load_n(&setting->clock, __ATOMIC_RELAXED);
+}
+
 /* For the numbers that are written last. If one is older than number 0, an earlier version has left
  * it behind. */
 static uint64_t get_newer(const struct ph_hub *hub, const char *id, size_t length, unsigned number)
 {
     const struct ph_entry *setting = find(hub, id, length, number);
     const struct ph_entry *runs = setting ? find(hub, id, length, 0) : NULL;
-    return runs && setting->clock > runs->clock ? ph_entry_setting(setting) : 0;
+    return runs && clock_of(setting) > clock_of(runs) ? ph_entry_setting(setting) : 0;
 }
 
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)

@@ -37,7 +37,7 @@ struct ph_entry {
     };
 
     /* By directory.c: only for the hub's actor, as are all fields up to the last group. */
-    uint64_t clock;      /* of the version of the spec or the setting */
+    uint64_t clock;      /* version of spec or setting; other threads may load it atomically */
     uint64_t seen_epoch; /* highest epoch of any instance seen so far */
 
     /* By directory_log.c: */

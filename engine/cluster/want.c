@@ -217,5 +217,5 @@ struct ph_spec *ph_cluster_wanted_spec(const struct ph_hub *hub, const char *id,
 bool ph_cluster_was_stopped(const struct ph_hub *hub, const char *id, size_t length)
 {
     const struct ph_entry *entry = find_shown(hub, id, length);
-    return entry && !ph_entry_spec_rcu(entry) && entry->clock;
+    return entry && !ph_entry_spec_rcu(entry) && __atomic_load_n(&entry->clock, __ATOMIC_RELAXED);
 }
