@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stdlib.h>
+#include <urcu/static/urcu-memb.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -11,7 +12,7 @@
 #include "engine/base/tsan.h"
 #include "engine/prochub.h"
 
-static _Thread_local bool thread_joined;
+static _Thread_local bool thread_joined; /* it was registered here */
 
 static struct {
     pthread_once_t once;
@@ -45,7 +46,7 @@ static void create_key(void)
 
 void ph_rcu_join_thread(void)
 {
-    if (thread_joined)
+    if (URCU_TLS(urcu_memb_reader).registered) /* also by an application that uses liburcu */
         return;
     pthread_once(&thread_end.once, create_key);
     ph_assert(pthread_setspecific(thread_end.key, &thread_joined) == 0);

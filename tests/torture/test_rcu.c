@@ -71,8 +71,30 @@ static void section_keeps_what_it_found(void **state)
     ph_rcu_barrier();
 }
 
+static void *free_as_own_reader(void *pair)
+{
+    urcu_memb_register_thread();
+    ph_rcu_free(pair);
+    ph_rcu_synchronize();
+    urcu_memb_unregister_thread();
+    return NULL;
+}
+
+/* liburcu aborts if a thread is registered or unregistered twice. */
+static void application_may_register_a_thread_itself(void **state)
+{
+    (void)state;
+    pthread_t thread;
+    assert_int_equal(pthread_create(&thread, NULL, free_as_own_reader, make_pair(0)), 0);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    ph_rcu_barrier();
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(section_keeps_what_it_found)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(section_keeps_what_it_found),
+        cmocka_unit_test(application_may_register_a_thread_itself),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
