@@ -77,7 +77,7 @@ struct ph_hub {
     struct ph_directory *directory;
     /* The same for other threads: see ph_hub_directory. */
     _Atomic(struct ph_directory *) shown_directory;
-    struct ph_cluster *cluster; /* its part in the cluster, or NULL; only for the actor */
+    struct ph_cluster *cluster; /* or NULL likewise; other threads: after ph_hub_directory */
     /* How the cluster half follows the children (supervisor.h). */
     const struct ph_child_watch *watch;
     void (*child_deadline)(struct ph_hub *, struct ph_hub_timer *); /* ph_super_deadline */

@@ -4,7 +4,7 @@
  *
  * Name, scheduler, timers and monitor do not change after ph_node_create. The list of hubs and the
  * numbers of their leases are protected by `lock`, which is held only briefly. A thread that takes
- * it may hold `creating`, but no other lock.
+ * it may hold `creating` or the `serving` of the links, but no other lock.
  */
 #ifndef PH_ENGINE_NODE_NODE_H
 #define PH_ENGINE_NODE_NODE_H
