@@ -51,7 +51,7 @@ static void *read_until_over(void *arg)
 static void section_keeps_what_it_found(void **state)
 {
     (void)state;
-    struct arena arena = {0};
+    struct arena arena = {.over = false};
     atomic_init(&arena.current, make_pair(0));
     pthread_t readers[READERS];
     for (size_t i = 0; i < READERS; i++)
