@@ -149,6 +149,30 @@ static void other_group_below_a_deaf_shell_is_told(void **state)
         *state, "(trap '' TERM; env --default-signal=TERM setsid sh -c \"$DAEMON\"; true) & wait");
 }
 
+static bool is_down_amid_signals(void *arg)
+{
+    struct stop *stops = arg;
+    place_signal(&stops[1].place, SIGCONT);
+    return place_is_down(&stops[0].place);
+}
+
+/* No SIGCHLD tells of the end of this daemon, and the keeper is never idle. */
+static void end_is_seen_by_a_busy_keeper(void **state)
+{
+    struct stop stops[2];
+    launch_script(&stops[0], *state, "shutdown=1h",
+                  "(trap '' TERM; env --default-signal=TERM sh -c \"$DAEMON\"; exec sleep 1000) & "
+                  "wait");
+    launch_script(&stops[1], *state, "shutdown=1h", "exec sleep 1000");
+    await_output(&stops[0], "ready\n");
+    place_order(&stops[0].place, PH_ORDER_STOP);
+    await_output(&stops[0], "told\n");
+    fclose(fopen(stops[0].fixture->file, "we"));
+    assert_true(eventually(is_down_amid_signals, stops, SOON_MS));
+    place_destroy(&stops[0].place);
+    place_end(&stops[1].place);
+}
+
 /* A worker in a group of its own, as those of PostgreSQL, is left to its master while that runs. */
 static void other_groups_are_told_from_the_top_down(void **state)
 {
@@ -527,6 +551,7 @@ int main(int argc, char **argv)
         TEST(daemon_below_a_deaf_shell_has_its_time),
         TEST(other_groups_are_told_next),
         TEST(other_group_below_a_deaf_shell_is_told),
+        TEST(end_is_seen_by_a_busy_keeper),
         TEST(other_groups_are_told_from_the_top_down),
         TEST(job_of_a_group_that_is_told_later_has_its_time),
         TEST(orphan_has_its_time),

@@ -145,6 +145,13 @@ static int wait_ms(const struct ph_keeper *keeper)
     return lease_ms;
 }
 
+/* No signal tells of the end of a deeper descendant, and packets may keep poll from timing out. */
+static bool must_sweep(const struct ph_keeper *keeper)
+{
+    return keeper->sweep_due ||
+           (keeper->ending && ph_keeper_now_ms() - keeper->swept_ms >= RETRY_MS);
+}
+
 /* Returns how many are launched now. */
 static size_t fill_polled(struct ph_keeper *keeper)
 {
@@ -173,7 +180,7 @@ static void run(struct ph_keeper *keeper)
             return;
         /* After the packets, one of which may have renewed a lease. */
         ph_keeper_leases_enforce(keeper);
-        if (keeper->sweep_due || ready == 0)
+        if (ready == 0 || must_sweep(keeper))
             ph_keeper_sweep(keeper);
         if (!ph_keeper_flush(keeper))
             return;

@@ -111,6 +111,7 @@ struct ph_keeper {
     struct ph_known *buckets[PH_KEEPER_PID_BUCKETS];
     struct ph_tree *ending;
     bool sweep_due, collect_due;
+    uint64_t swept_ms; /* when the last sweep ended */
     struct ph_lease leases[PH_KEEPER_LEASES];
     timer_t alarms[PH_KEEPER_ALARMS];
     size_t alarm_count;      /* fewer if the user may have no more timers (RLIMIT_SIGPENDING) */

@@ -517,9 +517,10 @@ void ph_keeper_sweep(struct ph_keeper *keeper)
         size_t found = discover(keeper);
         sweep_once(keeper);
         if (found == 0)
-            return;
+            break;
         ph_keeper_collect(keeper);
     }
+    keeper->swept_ms = ph_keeper_now_ms();
 }
 
 void ph_tree_kill(struct ph_keeper *keeper, struct ph_tree *tree)
