@@ -536,7 +536,11 @@ static void unload(struct ph_process *process)
 /* An instance that ends gives no answer: its `down` is the answer. */
 static void merge(struct ph_process *process, struct ph_saved_state *saved_state)
 {
-    if (process->stage != PH_PROCESS_RUNS || !process->works || process->saved_state) {
+    bool runs = process->stage == PH_PROCESS_RUNS;
+    if (runs && !process->speaks)
+        ph_kind_merged(process->child, process->instance, PH_EUNSUPPORTED,
+                       "an OS process without socket=yes cannot merge states");
+    if (!runs || !process->speaks || !process->works || process->saved_state) {
         ph_saved_state_put(saved_state);
         return;
     }

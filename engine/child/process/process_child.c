@@ -148,10 +148,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     bool socket = takes_messages(ph_child_spec_rcu(child));
     if (order->type == PH_ORDER_START || order->type == PH_ORDER_PREPARE)
         note_process(child->host);
-    if (order->type == PH_ORDER_MERGE && !socket)
-        ph_kind_merged(child, atomic_load_explicit(&child->instance, memory_order_relaxed),
-                       PH_EUNSUPPORTED, "an OS process without socket=yes cannot merge states");
-    else if (order->type != PH_ORDER_RENEW || socket)
+    if (order->type != PH_ORDER_RENEW || socket)
         ph_process_order_any(process_of(child), order);
     return 0;
 }
