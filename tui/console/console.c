@@ -20,7 +20,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,11 +48,6 @@ enum {
     QUIT_TWICE_MS = 1000,
 };
 
-/* The eventfd of the running console + 1; 0: no console runs. Only for ph_console_interrupt. */
-static atomic_int interrupt_fd;
-/* The signal number of ph_console_interrupt; 0: none. */
-static atomic_int interrupt_signal;
-
 struct console {
     struct ph_screen screen;
     struct ph_term *term;
@@ -74,17 +68,6 @@ struct console {
     uint64_t tick_at_ms;   /* when to look for what changes without a new status */
     uint64_t canceled_ms;  /* time of the last Ctrl-C */
 };
-
-void ph_console_interrupt(int signal_number)
-{
-    uint64_t one = 1;
-    /* Release: a thread that sees the eventfd's count also sees the number. */
-    atomic_store_explicit(&interrupt_signal, signal_number, memory_order_release);
-    /* Acquire: pairs with the release in ph_console_run, after which the eventfd exists. */
-    int fd = atomic_load_explicit(&interrupt_fd, memory_order_acquire) - 1;
-    if (fd >= 0 && write(fd, &one, sizeof one) < 0)
-        return;
-}
 
 static void draw_within(struct console *console, uint64_t ms)
 {
@@ -243,12 +226,6 @@ static void on_event(struct console *console)
     uint64_t count;
     if (read(console->event_fd, &count, sizeof count) < 0)
         return;
-    /* Acquire: pairs with the release in ph_console_interrupt. */
-    int number = atomic_exchange_explicit(&interrupt_signal, 0, memory_order_acquire);
-    if (number) {
-        console->ended = true;
-        console->code = 128 + number;
-    }
     take_data(console);
     take_output(console);
     if (ph_errands_finish(&console->errands))
@@ -499,8 +476,6 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     console.source =
         ph_source_create(open_client, arg, console.hub, console.event_fd, period_of(options));
     rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
-    /* Release: pairs with the acquire in ph_console_interrupt. */
-    atomic_store_explicit(&interrupt_fd, console.event_fd + 1, memory_order_release);
     if (rc == 0)
         run_screen(&console, options);
     else if (rc == PH_EUNSUPPORTED)
@@ -508,7 +483,6 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
                                     console.signal_fd, options, arg);
     else
         console.code = complain(rc, &error);
-    atomic_store_explicit(&interrupt_fd, 0, memory_order_relaxed);
     ph_source_destroy(console.source);
     ph_runner_destroy(console.runner);
     close(console.event_fd);

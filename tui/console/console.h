@@ -44,8 +44,4 @@ typedef int (*ph_console_open)(void *arg, struct ph_client **client, struct ph_e
 int ph_console_run(ph_console_open open_client, void *arg,
                    const struct ph_console_options *options);
 
-/* Ends a running ph_console_run as if `signal_number` had arrived; otherwise does nothing. For any
- * thread and for signal handlers, but not for two at the same time. */
-void ph_console_interrupt(int signal_number);
-
 #endif

@@ -8,7 +8,6 @@
 #include "engine/base/waiter.h"
 #include "ipc/api/frontend.h"
 #include "ipc/control/control_client.h"
-#include "tui/console/console.h"
 
 int ph_program_signal(struct ph_program *program)
 {
@@ -80,7 +79,7 @@ void ph_program_on_shutdown(void *arg)
     ph_frontend_note_end(program->node); /* before the answer, after which a new start may come */
     atomic_store_explicit(&program->shutdown, true, memory_order_release);
     if (program->console) {
-        ph_console_interrupt(SIGTERM);
+        pthread_kill(program->thread, SIGTERM); /* blocked there; only the console reads it */
     } else if (program->options->mode == PH_MODE_EMBEDDED &&
                pthread_equal(pthread_self(), program->thread)) {
         program->run.exited = true; /* the script itself said so: it ends behind this command */
