@@ -9,8 +9,8 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/limits.h"
+#include "engine/base/proctree.h"
 #include "engine/base/waiter.h"
-#include "engine/child/keeper/proctree.h"
 #include "engine/hub/registry.h"
 #include "engine/strategy/rendezvous.h"
 

@@ -652,6 +652,22 @@ static void merge_is_answered_once(void **state)
     contract_free_child(stage);
 }
 
+/* The hub may order a merge before it has read the `down`, after which it frees the child. */
+static void nothing_is_merged_after_the_end(void **state)
+{
+    struct contract_stage *stage = *state;
+    struct ph_saved_state *saved_state = ph_saved_state_create("n9", "what it left", 12);
+    make(stage, CONTRACT_RUNS);
+    contract_start(stage);
+    contract_wait_ups(stage, 1);
+    end_rest(stage, 1);
+    contract_merge(stage, saved_state);
+    contract_settle(stage);
+    assert_int_equal(contract_reports(stage).merges, 0);
+    ph_saved_state_put(saved_state);
+    contract_free_child(stage);
+}
+
 #define CONTRACT(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int contract_run(const struct contract_kind *kind)
@@ -672,6 +688,7 @@ int contract_run(const struct contract_kind *kind)
         cmocka_unit_test(save_may_cross_everything),
         CONTRACT(save_may_cross_the_end),
         CONTRACT(merge_is_answered_once),
+        CONTRACT(nothing_is_merged_after_the_end),
         CONTRACT(load_takes_the_state),
         CONTRACT(no_mail_is_forwarded_as_none),
         CONTRACT(resuming_what_runs_does_nothing),

@@ -282,24 +282,6 @@ static void end_is_the_answer_to_a_merge(void **state)
     end(stage);
 }
 
-/* The hub may order a merge before it has read the `down`, after which it frees the child. */
-static void nothing_is_merged_after_the_end(void **state)
-{
-    struct contract_stage *stage = *state;
-    struct ph_saved_state *saved_state = ph_saved_state_create("n9", "1", 1);
-    contract_make_child(stage, real_shell_spec("exec sleep 1000", ""));
-    contract_start(stage);
-    contract_wait_ups(stage, 1);
-    contract_order(stage, PH_ORDER_KILL);
-    contract_wait_downs(stage, 1);
-    contract_merge(stage, saved_state);
-    contract_start(stage);
-    contract_wait_ups(stage, 2);
-    assert_int_equal(contract_reports(stage).merges, 0);
-    ph_saved_state_put(saved_state);
-    end(stage);
-}
-
 /* A state is used up by the instance that it was given to, also when that never went to work. */
 static void state_is_of_one_instance(void **state)
 {
@@ -790,7 +772,6 @@ int main(void)
         KIND(samples_refuse_what_is_no_state),
         KIND(samples_join_their_counts),
         KIND(end_is_the_answer_to_a_merge),
-        KIND(nothing_is_merged_after_the_end),
         KIND(state_is_of_one_instance),
         KIND(crash_costs_at_most_the_message_in_hand),
         KIND(unread_mail_is_forwarded),

@@ -11,8 +11,8 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/proctree.h"
 #include "engine/child/keeper/keeper_wire.h"
-#include "engine/child/keeper/proctree.h"
 #include "engine/node/host.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "engine/base/base.h"
+#include "engine/base/proctree.h"
 #include "engine/child/keeper/bounds.h"
-#include "engine/child/keeper/proctree.h"
 #include "tests/lib/daemon_victim.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"

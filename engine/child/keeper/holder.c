@@ -10,8 +10,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "engine/base/proctree.h"
 #include "engine/base/waiter.h"
-#include "engine/child/keeper/proctree.h"
 
 enum { PAUSE_MS = 5 };
 

@@ -42,8 +42,8 @@
 #include <sys/types.h>
 #include <time.h>
 
+#include "engine/base/proctree.h"
 #include "engine/child/keeper/keeper_wire.h"
-#include "engine/child/keeper/proctree.h"
 
 enum {
     PH_KEEPER_PID_BUCKETS = 4096,

@@ -13,8 +13,8 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/fds.h"
+#include "engine/base/proctree.h"
 #include "engine/base/waiter.h"
-#include "engine/child/keeper/proctree.h"
 
 enum {
     HELLO_MS = 10000, /* a busy machine starts programs slowly */

@@ -15,14 +15,14 @@
 
 #include "engine/base/alloc.h"
 #include "engine/child/keeper/keeper.h"
+#include "engine/child/keeper/mark.h"
 
 enum {
     SWEEP_ROUNDS = 16,       /* rounds of one sweep: a tree may fork while it is being killed */
     TREE_DEADLINE_MS = 5000, /* then a tree is reported as ended although some processes are left */
     LAST_DEADLINE_MS = 5000, /* the same when the keeper itself ends */
-    DESCENDANTS_MAX = 65536,
-    YOUNG_MS = 30,   /* see is_old */
-    NOTED_MAX = 256, /* groups and sessions that are noted for a tree that stops */
+    YOUNG_MS = 30,           /* see is_old */
+    NOTED_MAX = 256,         /* groups and sessions that are noted for a tree that stops */
     HEARERS_MAX = 4096,
     CHILDREN_PER_MS = 100, /* see note_strays */
     COLLECT_MAX = 4096,    /* processes in one call, so that the socket is served, too */
@@ -294,7 +294,7 @@ static struct ph_tree *find_session(struct ph_keeper *keeper, pid_t session)
  * killed at once. */
 static void attribute(struct ph_keeper *keeper, pid_t pid)
 {
-    uint64_t mark = ph_proctree_mark(pid, keeper->salt);
+    uint64_t mark = ph_mark_of(pid, keeper->salt);
     struct ph_tree *tree = mark ? ph_tree_find(keeper, mark) : find_session(keeper, getsid(pid));
     struct ph_known *known = add_known(keeper, pid);
     if (tree)
@@ -321,25 +321,18 @@ static size_t discover(struct ph_keeper *keeper)
     return found;
 }
 
-static void list_descendants(pid_t top, struct ph_pids *below)
-{
-    ph_proctree_children(top, below);
-    for (size_t i = 0; i < below->count && below->count < DESCENDANTS_MAX; i++)
-        ph_proctree_children(below->pid[i], below);
-}
-
 /* Has it no mark, and left the session, as the command of su? Only its parents show to which tree
  * it belongs. All others are found after their end in any case. */
 static bool is_unmarked(const struct ph_keeper *keeper, pid_t pid, pid_t session)
 {
-    return getsid(pid) != session && !ph_proctree_mark(pid, keeper->salt);
+    return getsid(pid) != session && !ph_mark_of(pid, keeper->salt);
 }
 
 static void kill_unmarked(struct ph_keeper *keeper, pid_t top)
 {
     struct ph_pids below = {0};
     pid_t session = getsid(top);
-    list_descendants(top, &below);
+    ph_proctree_descendants(top, &below);
     for (size_t i = 0; i < below.count; i++)
         if (is_unmarked(keeper, below.pid[i], session) && kill(below.pid[i], SIGKILL) == 0)
             keeper->strays_killed++;
@@ -358,7 +351,7 @@ static void note_descendants(const struct ph_keeper *keeper, struct ph_tree *tre
 {
     struct ph_pids below = {0};
     pid_t session = getsid(top);
-    list_descendants(top, &below);
+    ph_proctree_descendants(top, &below);
     for (size_t i = 0; i < below.count; i++) {
         pid_t pid = below.pid[i];
         if (is_unmarked(keeper, pid, session))

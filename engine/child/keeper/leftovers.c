@@ -7,9 +7,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "engine/base/proctree.h"
 #include "engine/base/waiter.h"
 #include "engine/child/keeper/keeper_client.h"
-#include "engine/child/keeper/proctree.h"
+#include "engine/child/keeper/mark.h"
 
 enum { DEADLINE_MS = 5000 };
 
@@ -17,7 +18,7 @@ enum { DEADLINE_MS = 5000 };
  * touched, unless the node's configuration says that there are none. */
 static bool is_ours(pid_t pid, const struct ph_leftovers *leftovers)
 {
-    if (leftovers->all || ph_proctree_mark(pid, leftovers->salt))
+    if (leftovers->all || ph_mark_of(pid, leftovers->salt))
         return true;
     pid_t session = getsid(pid);
     for (size_t i = 0; i < leftovers->session_count; i++) {

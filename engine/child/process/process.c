@@ -1,7 +1,6 @@
 #include "engine/child/process/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/proctree.h"
 #include "engine/child/keeper/bounds.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process_output.h"
@@ -714,25 +714,11 @@ void ph_process_free(struct ph_process *process)
 
 /* ---- Information ----------------------------------------------------------------------------- */
 
-/* Reads a file of /proc/PID. The text is "" if the process is gone. */
-static void read_proc(int pid, const char *name, char *text, size_t size)
-{
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
-    text[0] = '\0';
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    ssize_t got = read(fd, text, size - 1);
-    text[got > 0 ? got : 0] = '\0';
-    close(fd);
-}
-
 static uint64_t cpu_ms(int pid)
 {
     char text[512];
     unsigned long user = 0, system = 0;
-    read_proc(pid, "stat", text, sizeof text);
+    ph_proctree_read(pid, "stat", text, sizeof text);
     const char *name_end = strrchr(text, ')'); /* the name may contain any character */
     /* Fields 3 to 13 are skipped; then come utime and stime in clock ticks. */
     if (!name_end || sscanf(name_end + 1, " %*c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %lu %lu",
@@ -745,7 +731,7 @@ static uint64_t rss_bytes(int pid)
 {
     char text[128];
     unsigned long resident = 0;
-    read_proc(pid, "statm", text, sizeof text);
+    ph_proctree_read(pid, "statm", text, sizeof text);
     if (sscanf(text, "%*s %lu", &resident) != 1)
         return 0;
     return (uint64_t)resident * (uint64_t)sysconf(_SC_PAGESIZE);
@@ -774,11 +760,11 @@ bool ph_process_handles_signal_any(const struct ph_process *process, int signal_
 {
     char text[4096];
     int pid = (int)ph_process_pid_any(process);
-    read_proc(pid, "status", text, sizeof text);
+    ph_proctree_read(pid, "status", text, sizeof text);
     if (is_in_mask(text, "\nSigCgt:", signal_number) ||
         is_in_mask(text, "\nSigBlk:", signal_number))
         return true;
-    read_proc(pid, "wchan", text, sizeof text);
+    ph_proctree_read(pid, "wchan", text, sizeof text);
     return strstr(text, "sigtimedwait") != NULL;
 }
 

@@ -7,7 +7,8 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
-#include "engine/child/keeper/proctree.h"
+#include "engine/base/proctree.h"
+#include "engine/child/keeper/mark.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 
@@ -38,7 +39,7 @@ static bool is_of_tree(const struct ph_process *process, const struct ph_notify_
         return false;
     if (sender->pid == process->spawn.pid)
         return true;
-    uint64_t mark = ph_proctree_mark(sender->pid, ph_keeper_mark_salt(process->spawn.mark));
+    uint64_t mark = ph_mark_of(sender->pid, ph_keeper_mark_salt(process->spawn.mark));
     if (mark)
         return mark == process->spawn.mark;
     if (process->spawn.pid > 0 && descends_from(sender->pid, process->spawn.pid))

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "engine/base/base.h"
+#include "engine/base/proctree.h"
 #include "engine/base/wheel.h"
-#include "engine/child/keeper/proctree.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 

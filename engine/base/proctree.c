@@ -1,6 +1,6 @@
 /* Reads /proc. A file that cannot be read usually means that the process has just ended, which is
  * no error. */
-#include "engine/child/keeper/proctree.h"
+#include "engine/base/proctree.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -12,15 +12,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
-#include "engine/child/keeper/keeper_wire.h"
 
-enum { PATH_BYTES = 64, READ_BYTES = 4096, ENVIRON_BYTES = 128 * 1024 };
+enum { PATH_BYTES = 64, READ_BYTES = 4096, DESCENDANTS_MAX = 65536 };
 enum {
     STAT_STATE = 3,
     STAT_PARENT = 4,
@@ -104,8 +102,11 @@ static bool children_of_threads(pid_t parent, struct ph_pids *children)
     return known;
 }
 
-static bool read_text(const char *path, char *text, size_t size)
+bool ph_proctree_read(pid_t pid, const char *name, char *text, size_t size)
 {
+    char path[PATH_BYTES];
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    text[0] = '\0';
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -118,10 +119,9 @@ static bool read_text(const char *path, char *text, size_t size)
 /* A number of /proc/PID/stat, or the letter of the state; 0: it is gone. */
 static uint64_t stat_field(pid_t pid, int wanted)
 {
-    char path[PATH_BYTES], text[1024];
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    char text[1024];
     /* The second field is a name, which may contain anything, including brackets. */
-    const char *at = read_text(path, text, sizeof text) ? strrchr(text, ')') : NULL;
+    const char *at = ph_proctree_read(pid, "stat", text, sizeof text) ? strrchr(text, ')') : NULL;
     for (int field = 2; at && field < wanted; field++)
         at = strchr(at + 1, ' ');
     if (at && wanted == STAT_STATE)
@@ -198,58 +198,9 @@ void ph_proctree_children(pid_t parent, struct ph_pids *children)
         scan_all(parent, children);
 }
 
-static uint64_t with_salt(uint64_t mark, uint64_t salt)
+void ph_proctree_descendants(pid_t top, struct ph_pids *below)
 {
-    return ph_keeper_mark_salt(mark) == salt ? mark : 0;
-}
-
-/* Finds the token in `length` bytes of NUL-separated variables, which end in a NUL. */
-static uint64_t find_token(const char *text, size_t length, uint64_t salt)
-{
-    static const char key[] = PH_KEEPER_TOKEN "=";
-    const char *end = text + length;
-    while (text < end) {
-        if (strncmp(text, key, sizeof key - 1) == 0)
-            return with_salt(strtoull(text + sizeof key - 1, NULL, 16), salt);
-        text += strlen(text) + 1;
-    }
-    return 0;
-}
-
-static uint64_t token_of_environ(pid_t pid, uint64_t salt)
-{
-    char path[PATH_BYTES];
-    snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    char *text = ph_alloc(ENVIRON_BYTES + 1);
-    size_t length = 0;
-    ssize_t got;
-    while (length < ENVIRON_BYTES && (got = read(fd, text + length, ENVIRON_BYTES - length)) > 0)
-        length += (size_t)got;
-    close(fd);
-    uint64_t mark = find_token(text, length, salt);
-    ph_free(text);
-    return mark;
-}
-
-/* For a process of another user prlimit needs CAP_SYS_RESOURCE, which root often lacks in a
- * container. Everybody may read the file. */
-static uint64_t limit_of_locks(pid_t pid)
-{
-    static const char key[] = "\nMax file locks";
-    struct rlimit limit;
-    char path[PATH_BYTES], text[READ_BYTES];
-    if (prlimit(pid, RLIMIT_LOCKS, NULL, &limit) == 0)
-        return limit.rlim_cur;
-    snprintf(path, sizeof path, "/proc/%d/limits", (int)pid);
-    const char *line = read_text(path, text, sizeof text) ? strstr(text, key) : NULL;
-    return line ? strtoull(line + sizeof key - 1, NULL, 10) : 0;
-}
-
-uint64_t ph_proctree_mark(pid_t pid, uint64_t salt)
-{
-    uint64_t mark = with_salt(limit_of_locks(pid), salt);
-    return mark ? mark : token_of_environ(pid, salt);
+    ph_proctree_children(top, below);
+    for (size_t i = 0; i < below->count && below->count < DESCENDANTS_MAX; i++)
+        ph_proctree_children(below->pid[i], below);
 }
