@@ -85,13 +85,63 @@ static void early_cancel_ends_that_command_only(void **state)
     close(event_fd);
 }
 
+/* A node that does not answer: `use` waits until it is canceled. */
+struct mute_client {
+    struct ph_client client;
+    sem_t asked, canceled;
+};
+
+static int await_cancel(struct ph_client *client, const char *script,
+                        const struct ph_statement *statement, enum ph_form form,
+                        struct ph_sink *sink)
+{
+    struct mute_client *mute = ph_container_of(client, struct mute_client, client);
+    (void)script, (void)statement, (void)form, (void)sink;
+    sem_post(&mute->asked);
+    sem_wait(&mute->canceled);
+    return PH_ECANCELED;
+}
+
+static void post_cancel(struct ph_client *client)
+{
+    sem_post(&ph_container_of(client, struct mute_client, client)->canceled);
+}
+
+static int open_given(void *arg, struct ph_client **client, struct ph_error *error)
+{
+    (void)error;
+    *client = arg;
+    return 0;
+}
+
+/* The runner chooses the hub before the command runs. */
+static void cancel_ends_the_choice_of_the_hub(void **state)
+{
+    (void)state;
+    struct mute_client mute = {
+        .client = {
+            .run = await_cancel, .cancel = post_cancel, .reset = do_nothing, .close = do_nothing}};
+    int event_fd = eventfd(0, EFD_CLOEXEC);
+    assert_int_equal(sem_init(&mute.asked, 0, 0) | sem_init(&mute.canceled, 0, 0), 0);
+    struct ph_runner *runner = ph_runner_create(open_given, &mute.client, event_fd);
+    ph_runner_use(runner, "h");
+    ph_runner_start(runner, "count");
+    assert_int_equal(sem_wait(&mute.asked), 0);
+    ph_runner_cancel(runner);
+    assert_int_equal(await_code(runner, event_fd), 130);
+    ph_runner_destroy(runner);
+    sem_destroy(&mute.asked);
+    sem_destroy(&mute.canceled);
+    close(event_fd);
+}
+
 static int open_local(void *node, struct ph_client **client, struct ph_error *error)
 {
     (void)error;
     return ph_client_local(node, NULL, client);
 }
 
-/* The node's client has no statement that could take a Ctrl-C during `sleep`. */
+/* The node's client has no statement that could take a Ctrl-C during `sleep`, or after it. */
 static void cancel_of_sleep_spares_the_next_command(void **state)
 {
     (void)state;
@@ -105,6 +155,7 @@ static void cancel_of_sleep_spares_the_next_command(void **state)
     assert_int_equal(poll(&echoed, 1, PATIENCE_MS), 1);
     ph_runner_cancel(runner);
     assert_int_equal(await_code(runner, echoed.fd), 130);
+    ph_runner_cancel(runner);
     ph_runner_start(runner, "wait count = 9 timeout=10ms");
     assert_int_equal(await_code(runner, echoed.fd), PH_CLASS_TIMEOUT);
     ph_runner_destroy(runner);
@@ -117,6 +168,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(early_cancel_ends_that_command_only),
+        cmocka_unit_test(cancel_ends_the_choice_of_the_hub),
         cmocka_unit_test(cancel_of_sleep_spares_the_next_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -431,7 +431,8 @@ static void run_screen(struct console *console, const struct ph_console_options 
     read_settings(console);
     loop(console);
     ph_term_close(console->term);
-    ph_runner_destroy(console->errands.runner);
+    if (!ph_runner_destroy(console->errands.runner))
+        console->errands.export = NULL; /* stays open, so that no other file gets its number */
     ph_errands_fini(&console->errands);
     ph_grid_fini(&console->grid);
     ph_screen_fini(&console->screen);

@@ -176,7 +176,7 @@ static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
     struct ph_runner_result result = {.done = true};
     uint64_t began = ph_now_ms();
     int rc = prepare(runner, run, text);
-    result.code = rc < 0 ? (int)ph_error_class(rc) : run_unless_canceled(runner, run, text);
+    result.code = rc < 0 ? ph_run_exit_code(rc) : run_unless_canceled(runner, run, text);
     if (result.code == PH_CLASS_NO_CONNECTION)
         ph_connection_close(&runner->connection);
     result.took_ms = ph_now_ms() - began;
@@ -208,6 +208,8 @@ static void *work(void *arg)
             break;
         char *text = runner->text;
         runner->text = NULL;
+        if (runner->connection.client) /* a Ctrl-C may have come too late for the last command */
+            runner->connection.client->reset(runner->connection.client);
         pthread_mutex_unlock(&runner->lock);
         run_one(runner, &run, text);
         ph_free(text);
@@ -237,6 +239,8 @@ void ph_runner_cancel(struct ph_runner *runner)
     runner->canceled = true;
     if (runner->run)
         ph_run_cancel(runner->run);
+    else /* it may be choosing its hub, or asking for it */
+        ph_connection_cancel(&runner->connection);
     pthread_mutex_unlock(&runner->lock);
 }
 
@@ -255,7 +259,7 @@ void ph_runner_use(struct ph_runner *runner, const char *hub)
     pthread_mutex_unlock(&runner->lock);
 }
 
-void ph_runner_destroy(struct ph_runner *runner)
+bool ph_runner_destroy(struct ph_runner *runner)
 {
     pthread_mutex_lock(&runner->lock);
     runner->stopping = true;
@@ -263,7 +267,7 @@ void ph_runner_destroy(struct ph_runner *runner)
     pthread_mutex_unlock(&runner->lock);
     ph_runner_cancel(runner);
     if (!ph_connection_join(&runner->connection, runner->thread))
-        return; /* the thread still hangs in its client and uses the memory */
+        return false; /* the thread still hangs in its client and uses the memory */
     ph_connection_fini(&runner->connection);
     ph_free(runner->text);
     ph_text_fini(&runner->output);
@@ -271,6 +275,7 @@ void ph_runner_destroy(struct ph_runner *runner)
     pthread_cond_destroy(&runner->changed);
     close(runner->event_fd);
     ph_free(runner);
+    return true;
 }
 
 void ph_runner_start(struct ph_runner *runner, const char *text)

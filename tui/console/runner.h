@@ -21,7 +21,8 @@ struct ph_runner;
 
 /* `event_fd` is written when there is new output or a result. The runner keeps a duplicate. */
 struct ph_runner *ph_runner_create(ph_console_open open_client, void *arg, int event_fd);
-void ph_runner_destroy(struct ph_runner *);
+/* False: its thread hangs and is left behind, and may still write to the `fd` of its command. */
+bool ph_runner_destroy(struct ph_runner *);
 
 /* Runs a command, whose text is copied. No other command may be running. */
 void ph_runner_start(struct ph_runner *, const char *text);
