@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,7 +14,7 @@
 #include "engine/base/error.h"
 #include "ipc/language/encoding.h"
 
-enum { READ_BYTES = 65536 };
+enum { READ_BYTES = 65536, CANCEL_MS = 100 };
 
 /* ---- Finding -------------------------------------------------------------------------------- */
 
@@ -124,14 +125,20 @@ void ph_includes_fini(struct ph_includes *includes)
 
 /* ---- Reading -------------------------------------------------------------------------------- */
 
-static int read_all(int fd, struct ph_text *text)
+/* Polls first, because a named pipe that has had no writer yet reads as empty. */
+static int read_all(int fd, const atomic_bool *canceled, struct ph_text *text)
 {
     char bytes[READ_BYTES];
     for (;;) {
+        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, CANCEL_MS) < 1) {
+            if (canceled && atomic_load_explicit(canceled, memory_order_relaxed))
+                return PH_ECANCELED;
+            continue;
+        }
         ssize_t got = read(fd, bytes, sizeof bytes);
         if (got == 0)
             return 0;
-        if (got < 0 && errno == EINTR)
+        if (got < 0 && (errno == EINTR || errno == EAGAIN))
             continue;
         if (got < 0)
             return -errno;
@@ -151,12 +158,12 @@ bool ph_include_is_stream(const char *path)
     return S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode);
 }
 
-int ph_include_read(const char *path, struct ph_text *text)
+int ph_include_read(const char *path, const atomic_bool *canceled, struct ph_text *text)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | (ph_include_is_stream(path) ? O_NONBLOCK : 0));
     if (fd < 0)
         return -errno;
-    int rc = read_all(fd, text);
+    int rc = read_all(fd, canceled, text);
     close(fd);
     return rc;
 }
@@ -188,7 +195,8 @@ static int parse(const char *path, struct ph_script **script, struct ph_script_e
     struct ph_text bytes = PH_TEXT_INIT, memory = PH_TEXT_INIT;
     struct ph_encoded text;
     *script = NULL;
-    if (stat(path, &file) < 0 || !S_ISREG(file.st_mode) || ph_include_read(path, &bytes) < 0) {
+    if (stat(path, &file) < 0 || !S_ISREG(file.st_mode) ||
+        ph_include_read(path, NULL, &bytes) < 0) {
         ph_text_fini(&bytes);
         return 0;
     }

@@ -10,6 +10,8 @@
 #ifndef PH_IPC_COMMAND_INCLUDE_H
 #define PH_IPC_COMMAND_INCLUDE_H
 
+#include <stdatomic.h>
+
 #include "engine/base/text.h"
 #include "ipc/language/script.h"
 
@@ -30,8 +32,10 @@ void ph_includes_fini(struct ph_includes *);
 /* Is it a pipe, a terminal or the like, whose text is gone once it was read? Not /dev/null. */
 bool ph_include_is_stream(const char *path);
 
-/* Appends the bytes of the file. 0 or -errno. */
-PH_MUST_CHECK int ph_include_read(const char *path, struct ph_text *text);
+/* Appends the bytes of the file. 0, -errno, or PH_ECANCELED once `canceled` is set while a stream
+ * is silent; it may be NULL. */
+PH_MUST_CHECK int ph_include_read(const char *path, const atomic_bool *canceled,
+                                  struct ph_text *text);
 
 typedef int (*ph_script_check_fn)(const struct ph_script *, struct ph_script_error *);
 

@@ -283,7 +283,7 @@ static int source_file(struct ph_run *run, struct place *place, const struct ph_
         return note_unread(run, fail(run, place, word, PH_EREFUSED,
                                      "%s: a configuration cannot source a pipe or terminal",
                                      ph_shown(path, strlen(path)).text));
-    int rc = ph_include_read(path, &text), code;
+    int rc = ph_include_read(path, &run->canceled, &text), code;
     if (rc == 0) {
         run->depth++;
         code = ph_run_text(run, path, ph_text_str(&text), text.length);
