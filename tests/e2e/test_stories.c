@@ -1,5 +1,6 @@
 /* An operator at the real program: the three stories of docs/console.md with their keys, and what
  * the console hands to files and other programs. Files are written to the test's own directory. */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -8,11 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "tests/lib/canned.h"
+#include "tests/lib/eventually.h"
 #include "tests/lib/vt.h"
 
 static int set_up(void **state)
@@ -171,6 +174,48 @@ static void a_screen_reader_hears_alerts(void **state)
     assert_false(has_written(vt, "\x1b"));
 }
 
+/* `shutdown` ends the node of a plain console, too. */
+static void shutdown_ends_the_plain_console(void **state)
+{
+    struct vt *vt = *state;
+    open_with(vt, "ACCESSIBLE=1", "--yes", "prochub>");
+    vt_send(vt, "shutdown\n");
+    assert_int_equal(vt_await_end(vt), 0);
+}
+
+/* The node does not wait for an operator who has left a pager open. */
+static void a_pager_ends_with_the_console(void **state)
+{
+    struct vt *vt = *state;
+    open_with(vt, "PAGER=echo paging; sleep 1000 | cat", "--name=n1", "LIVE");
+    step(vt, "2|", "paging");
+    kill(vt->pid, SIGTERM);
+    assert_int_equal(WEXITSTATUS(vt_await_end(vt)), 128 + SIGTERM);
+    vt_assert_restored(vt);
+}
+
+/* False: nobody reads yet. */
+static bool feeds_pipe(void *line)
+{
+    int fd = open("pipe", O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    return fd >= 0 && write(fd, line, strlen(line)) > 0 && close(fd) == 0;
+}
+
+/* Ctrl-C ends a `source` that waits for a writer, and a later one gets what is written. */
+static void source_of_a_pipe_can_be_canceled(void **state)
+{
+    struct vt *vt = *state;
+    char line[] = "start v module=echo\n";
+    assert_int_equal(mkfifo("pipe", 0600), 0);
+    open_with(vt, "HOME=/nonexistent", "--name=n1", "LIVE");
+    step(vt, ":start w module=echo ; source pipe\r", "Children 1");
+    vt_send(vt, "\x03");
+    vt_await_gone(vt, "Ctrl-C ends it");
+    vt_send(vt, ":source pipe\r");
+    assert_true(eventually(feeds_pipe, line, 20000));
+    vt_await(vt, "Children 2");
+}
+
 #define IN_TERMINAL(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -178,7 +223,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_TERMINAL(the_three_stories_come_true),    IN_TERMINAL(tagged_children_stop_and_return),
         IN_TERMINAL(rows_go_to_files_and_the_pager), IN_TERMINAL(settings_bind_keys_and_the_mouse),
-        IN_TERMINAL(a_screen_reader_hears_alerts),
+        IN_TERMINAL(a_screen_reader_hears_alerts),   IN_TERMINAL(shutdown_ends_the_plain_console),
+        IN_TERMINAL(a_pager_ends_with_the_console),  IN_TERMINAL(source_of_a_pipe_can_be_canceled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

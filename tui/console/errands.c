@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "engine/base/proctree.h"
 #include "ipc/language/home.h"
 
 static void say(struct ph_errands *errands, bool bad, const char *what, const char *how)
@@ -114,7 +115,7 @@ static void export_rows(struct ph_errands *errands, const char *name)
 static int spawn_pager(int input, pid_t *pid)
 {
     char shell[] = "/bin/sh", option[] = "-c",
-         line[] = "trap : INT QUIT; eval \"${PAGER:-$(command -v less || echo more)}\"";
+         line[] = "trap : INT QUIT TERM; eval \"${PAGER:-$(command -v less || echo more)}\"";
     char *argv[] = {shell, option, line, NULL};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
@@ -146,16 +147,45 @@ static void drop_signals_of_keys(void)
         continue;
 }
 
+static void end_pager(pid_t shell)
+{
+    struct ph_pids below = {0};
+    ph_proctree_descendants(shell, &below);
+    for (size_t i = 0; i < below.count; i++)
+        kill(below.pid[i], SIGTERM);
+    ph_pids_fini(&below);
+}
+
+/* Returns its status. SIGTERM ends the pager, and is left pending for the console. */
+static int await_pager(pid_t shell)
+{
+    sigset_t signals;
+    bool ends = false;
+    int status = 0;
+    pid_t changed;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGCHLD);
+    sigaddset(&signals, SIGTERM);
+    while ((changed = waitpid(shell, &status, WNOHANG | WUNTRACED)) == 0 ||
+           (changed == shell && WIFSTOPPED(status))) {
+        if (changed) /* Ctrl-Z stops only the pager, which would leave the console waiting */
+            kill(0, SIGCONT);
+        if (ends) /* repeated, since the shell may not have started it yet */
+            end_pager(shell);
+        ends |= sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = 1}) == SIGTERM;
+    }
+    if (ends)
+        raise(SIGTERM);
+    return status;
+}
+
 static void page(struct ph_errands *errands, int input)
 {
     pid_t pid;
-    int status = 0;
     lseek(input, 0, SEEK_SET);
     ph_term_lend(errands->term);
     int rc = spawn_pager(input, &pid);
-    /* Ctrl-Z stops only the pager, which would leave the console waiting for ever. */
-    while (rc == 0 && waitpid(pid, &status, WUNTRACED) == pid && WIFSTOPPED(status))
-        kill(0, SIGCONT);
+    int status = rc == 0 ? await_pager(pid) : 0;
     ph_term_take_back(errands->term);
     drop_signals_of_keys();
     bool failed =
