@@ -37,7 +37,7 @@ static int read_file(struct ph_configure *configure, const char *path, bool agai
     struct ph_text text = PH_TEXT_INIT, why = PH_TEXT_INIT;
     struct ph_run run;
     bool spent = again && ph_include_is_stream(path);
-    int rc = spent ? PH_EREFUSED : ph_include_read(path, NULL, &text);
+    int rc = spent ? PH_EREFUSED : ph_include_read(path, configure->canceled, &text);
     int code = ph_run_exit_code(rc);
     begin(configure, &run, NULL);
     run.checks_values = true;

@@ -5,6 +5,8 @@
 #ifndef PH_IPC_COMMAND_CONFIGURE_H
 #define PH_IPC_COMMAND_CONFIGURE_H
 
+#include <stdatomic.h>
+
 #include "ipc/command/config_sink.h"
 #include "ipc/command/session.h"
 #include "ipc/command/unchanged.h"
@@ -19,6 +21,7 @@ struct ph_configure {
     enum ph_form form;
     bool caret;                    /* as in struct ph_run */
     struct ph_unchanged unchanged; /* from the first pass for the second one */
+    const atomic_bool *canceled;   /* ends the reading of a file, which may be a pipe */
     /* Gets the current run, so that others can cancel it, and NULL at its end. May be NULL. */
     void (*running)(void *arg, struct ph_run *);
     void *arg;

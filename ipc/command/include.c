@@ -130,11 +130,10 @@ static int read_all(int fd, const atomic_bool *canceled, struct ph_text *text)
 {
     char bytes[READ_BYTES];
     for (;;) {
-        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, CANCEL_MS) < 1) {
-            if (canceled && atomic_load_explicit(canceled, memory_order_relaxed))
-                return PH_ECANCELED;
+        if (canceled && atomic_load_explicit(canceled, memory_order_relaxed))
+            return PH_ECANCELED;
+        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, CANCEL_MS) < 1)
             continue;
-        }
         ssize_t got = read(fd, bytes, sizeof bytes);
         if (got == 0)
             return 0;

@@ -32,8 +32,8 @@ void ph_includes_fini(struct ph_includes *);
 /* Is it a pipe, a terminal or the like, whose text is gone once it was read? Not /dev/null. */
 bool ph_include_is_stream(const char *path);
 
-/* Appends the bytes of the file. 0, -errno, or PH_ECANCELED once `canceled` is set while a stream
- * is silent; it may be NULL. */
+/* Appends the bytes of the file. 0, -errno, or PH_ECANCELED once `canceled` is set, which may be
+ * NULL. */
 PH_MUST_CHECK int ph_include_read(const char *path, const atomic_bool *canceled,
                                   struct ph_text *text);
 

@@ -31,6 +31,25 @@ has 'cannot source a pipe' "$DIR/err"
 expect 1 on sources count
 expect hi "$PROCHUB" -e 'source /dev/stdin' < <(echo 'echo hi')
 
+# A pipe that is being read does not hold up the end: neither a silent one, nor one that goes on.
+mkfifo "$DIR/silent"
+reads_silent() { [ -n "$(find "/proc/$1/fd" -lname "$DIR/silent")" ]; }
+for command in diff reload; do
+    node "$command"
+    reader=$LAST
+    background asks "$PROCHUB" attach --name "$command" -e "$command $DIR/silent"
+    eventually reads_silent "$reader"
+    kill -TERM "$reader"
+    eventually is_gone "$reader"
+done
+background endless "$PROCHUB" -e "source $DIR/silent"
+reader=$LAST
+exec {writer}>"$DIR/silent"
+kill -TERM "$reader"
+writes_until_gone() { (echo >&"$writer"); is_gone "$reader"; }
+PAUSE_MS_MAX=10 eventually writes_until_gone
+exec {writer}>&-
+
 # A terminal that nobody reads holds up neither the hub nor the end. Each round makes a long line.
 background deaf python3 -c '
 import os, pty, sys

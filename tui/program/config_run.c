@@ -21,6 +21,7 @@ static struct ph_configure configure_of(struct ph_program *program, struct ph_co
         .sink = ph_config_sink(&program->output.sink, notes),
         .form = program->run.form,
         .caret = program->run.caret,
+        .canceled = &program->output.canceled,
         .running = on_running,
         .arg = program,
     };
