@@ -24,7 +24,6 @@ struct remote_client {
     pthread_mutex_t lock; /* guards the flags, and the order of the frames that are sent */
     bool running, sending;
     bool canceled; /* before a statement: do not start it; during one: the node is told */
-    bool lost;     /* the connection cannot be used any more */
     struct ph_text input;
     size_t taken; /* bytes of `input` that are handled */
 };
@@ -45,7 +44,7 @@ static int send_cancel(struct remote_client *remote)
 static int begin(struct remote_client *remote, const struct ph_text *frame)
 {
     pthread_mutex_lock(&remote->lock);
-    int rc = remote->canceled ? PH_ECANCELED : remote->lost ? PH_ECONNECTION : 0;
+    int rc = remote->canceled ? PH_ECANCELED : remote->client.lost ? PH_ECONNECTION : 0;
     remote->canceled = false;
     remote->running = remote->sending = rc == 0;
     pthread_mutex_unlock(&remote->lock);
@@ -71,7 +70,7 @@ static bool end(struct remote_client *remote, bool lost)
     bool canceled = remote->canceled;
     remote->running = false;
     remote->canceled = false;
-    remote->lost |= lost;
+    remote->client.lost |= lost;
     pthread_mutex_unlock(&remote->lock);
     return canceled;
 }

@@ -135,6 +135,38 @@ static void cancel_ends_the_choice_of_the_hub(void **state)
     close(event_fd);
 }
 
+static int lose_connection(struct ph_client *client, const char *script,
+                           const struct ph_statement *statement, enum ph_form form,
+                           struct ph_sink *sink)
+{
+    (void)script, (void)statement, (void)form, (void)sink;
+    int rc = client->lost ? PH_ECONNECTION : PH_ECANCELED;
+    client->lost = true;
+    return rc;
+}
+
+static void forget_loss(struct ph_client *client)
+{
+    client->lost = false;
+}
+
+/* A second Ctrl-C ends the connection to a node that does not answer. The next command must not
+ * fail for that. */
+static void client_that_a_cancel_ended_is_replaced(void **state)
+{
+    (void)state;
+    struct ph_client client = {
+        .run = lose_connection, .cancel = do_nothing, .reset = do_nothing, .close = forget_loss};
+    int event_fd = eventfd(0, EFD_CLOEXEC);
+    struct ph_runner *runner = ph_runner_create(open_given, &client, event_fd);
+    for (int i = 0; i < 2; i++) {
+        ph_runner_start(runner, "count");
+        assert_int_equal(await_code(runner, event_fd), 130);
+    }
+    ph_runner_destroy(runner);
+    close(event_fd);
+}
+
 static int open_local(void *node, struct ph_client **client, struct ph_error *error)
 {
     (void)error;
@@ -169,6 +201,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(early_cancel_ends_that_command_only),
         cmocka_unit_test(cancel_ends_the_choice_of_the_hub),
+        cmocka_unit_test(client_that_a_cancel_ended_is_replaced),
         cmocka_unit_test(cancel_of_sleep_spares_the_next_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -177,7 +177,8 @@ static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
     uint64_t began = ph_now_ms();
     int rc = prepare(runner, run, text);
     result.code = rc < 0 ? ph_run_exit_code(rc) : run_unless_canceled(runner, run, text);
-    if (result.code == PH_CLASS_NO_CONNECTION)
+    if (result.code == PH_CLASS_NO_CONNECTION ||
+        (runner->connection.client && runner->connection.client->lost))
         ph_connection_close(&runner->connection);
     result.took_ms = ph_now_ms() - began;
     result.exited = run->exited;
