@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "engine/base/proctree.h"
+#include "engine/base/thread.h"
 #include "ipc/language/home.h"
 
 static void say(struct ph_errands *errands, bool bad, const char *what, const char *how)
@@ -153,29 +154,33 @@ static void end_pager(pid_t shell)
     ph_proctree_descendants(shell, &below);
     for (size_t i = 0; i < below.count; i++)
         kill(below.pid[i], SIGTERM);
+    kill(shell, SIGTERM); /* it may have become the pager */
     ph_pids_fini(&below);
 }
 
-/* Returns its status. SIGTERM ends the pager, and is left pending for the console. */
+/* Returns its status. SIGTERM and SIGHUP end the pager, and are left pending for the console. */
 static int await_pager(pid_t shell)
 {
     sigset_t signals;
-    bool ends = false;
-    int status = 0;
+    int ending = 0, status = 0;
     pid_t changed;
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
     sigaddset(&signals, SIGTERM);
+    if (!ph_signal_is_ignored(SIGHUP))
+        sigaddset(&signals, SIGHUP);
     while ((changed = waitpid(shell, &status, WNOHANG | WUNTRACED)) == 0 ||
            (changed == shell && WIFSTOPPED(status))) {
         if (changed) /* Ctrl-Z stops only the pager, which would leave the console waiting */
             kill(0, SIGCONT);
-        if (ends) /* repeated, since the shell may not have started it yet */
+        if (ending) /* repeated, since the shell may not have started it yet */
             end_pager(shell);
-        ends |= sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = 1}) == SIGTERM;
+        int number = sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = 1});
+        if (number == SIGTERM || number == SIGHUP)
+            ending = number;
     }
-    if (ends)
-        raise(SIGTERM);
+    if (ending)
+        raise(ending);
     return status;
 }
 

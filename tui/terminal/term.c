@@ -734,13 +734,13 @@ void ph_term_suspend(struct ph_term *term)
     pthread_sigmask(SIG_UNBLOCK, &set, &before);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     sigaction(SIGTSTP, &old, NULL);
+    tcgetattr(STDIN_FILENO, &term->before); /* the user may have run stty meanwhile */
+    guard.before = term->before;
     ph_term_take_back(term);
 }
 
 void ph_term_take_back(struct ph_term *term)
 {
-    tcgetattr(STDIN_FILENO, &term->before);
-    guard.before = term->before;
     guard.armed = 1;
     ph_term_reclaim(term);
 }

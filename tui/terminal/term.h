@@ -33,7 +33,8 @@ void ph_term_close(struct ph_term *); /* may be NULL */
 /* Restores the terminal, stops the process until it is continued, and opens the terminal again. */
 void ph_term_suspend(struct ph_term *);
 
-/* Restores the terminal for another program, and takes it back afterwards. */
+/* Restores the terminal for another program, and takes it back afterwards. Modes that the program
+ * leaves behind are dropped, since it may have been killed. */
 void ph_term_lend(struct ph_term *);
 void ph_term_take_back(struct ph_term *);
 
