@@ -1,5 +1,6 @@
 /* The console of the real program in a terminal: what a person sees, and what stays when it ends.
  */
+#include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <spawn.h>
@@ -687,6 +688,22 @@ static void control_c_hides_no_use(void **state)
     vt_await(vt, "far/b ");
 }
 
+/* The hub of --hub is asked for before the console takes the terminal. */
+static void control_c_ends_the_wait_for_a_mute_node(void **state)
+{
+    struct far *far = *state;
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    struct pollfd mute = {.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), .events = POLLIN};
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", far->path);
+    assert_int_equal(bind(mute.fd, (const struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(listen(mute.fd, 1), 0);
+    vt_start(&far->vt, 24, 80, usual, (const char *[]){"attach", far->endpoint, "--hub=h", NULL});
+    assert_int_equal(poll(&mute, 1, 20000), 1);
+    vt_send(&far->vt, "\x03");
+    assert_int_equal(WEXITSTATUS(vt_await_end(&far->vt)), 128 + SIGINT);
+    close(mute.fd);
+}
+
 #define IN_TERMINAL(test) cmocka_unit_test_setup_teardown(test, set_up_closed, tear_down)
 #define IN_CONSOLE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
@@ -714,6 +731,8 @@ int main(void)
         IN_TERMINAL(ignored_hangup_does_not_end_it),
         IN_CONSOLE(suspending_comes_back_whole),
         IN_CONSOLE(control_c_ends_what_runs),
+        cmocka_unit_test_setup_teardown(control_c_ends_the_wait_for_a_mute_node, set_up_far,
+                                        tear_down_far),
         cmocka_unit_test_setup_teardown(control_c_hides_no_use, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(silence_is_noticed_between_fetches, set_up_far,
                                         tear_down_far),

@@ -174,12 +174,31 @@ static void a_screen_reader_hears_alerts(void **state)
     assert_false(has_written(vt, "\x1b"));
 }
 
-/* `shutdown` ends the node of a plain console, too. */
+/* `shutdown` ends the node of a plain console, too. Its signal races with its result. */
 static void shutdown_ends_the_plain_console(void **state)
 {
     struct vt *vt = *state;
-    open_with(vt, "ACCESSIBLE=1", "--yes", "prochub>");
-    vt_send(vt, "shutdown\n");
+    for (int round = 0; round < 10; round++) {
+        vt_stop(vt);
+        open_with(vt, "ACCESSIBLE=1", "--yes", "prochub>");
+        vt_send(vt, "shutdown\n");
+        assert_int_equal(vt_await_end(vt), 0);
+    }
+}
+
+/* A configuration that waits does not hold up a `shutdown` from elsewhere. */
+static void shutdown_ends_a_console_that_is_not_open(void **state)
+{
+    struct vt *vt = *state;
+    FILE *file = fopen("slow", "we");
+    assert_non_null(file);
+    fprintf(file,
+            "node control=ipc://slow.sock\n"
+            "start k -- '%s/prochub' attach ipc://slow.sock -e shutdown\n"
+            "sleep 1h\n",
+            getenv("PH_BUILD_DIR"));
+    assert_int_equal(fclose(file), 0);
+    open_with(vt, "HOME=/nonexistent", "--config=slow", "");
     assert_int_equal(vt_await_end(vt), 0);
 }
 
@@ -187,11 +206,23 @@ static void shutdown_ends_the_plain_console(void **state)
 static void a_pager_ends_with_the_console(void **state)
 {
     struct vt *vt = *state;
-    open_with(vt, "PAGER=echo paging; sleep 1000 | cat", "--name=n1", "LIVE");
-    step(vt, "2|", "paging");
-    kill(vt->pid, SIGTERM);
-    assert_int_equal(WEXITSTATUS(vt_await_end(vt)), 128 + SIGTERM);
-    vt_assert_restored(vt);
+    static const struct {
+        const char *pager;
+        int signal;
+    } cases[] = {
+        {"PAGER=echo paging; sleep 1000 | cat", SIGTERM},
+        {"PAGER=echo paging; sleep 1000 | cat", SIGHUP},
+        {"PAGER=echo paging; exec sleep 1000", SIGTERM},
+        {"PAGER=stty -echo </dev/tty; echo paging; sleep 1000", SIGTERM},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        vt_stop(vt);
+        open_with(vt, cases[i].pager, "--name=n1", "LIVE");
+        step(vt, "2|", "paging");
+        kill(vt->pid, cases[i].signal);
+        assert_int_equal(WEXITSTATUS(vt_await_end(vt)), 128 + cases[i].signal);
+        vt_assert_restored(vt);
+    }
 }
 
 /* False: nobody reads yet. */
@@ -221,10 +252,15 @@ static void source_of_a_pipe_can_be_canceled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_TERMINAL(the_three_stories_come_true),    IN_TERMINAL(tagged_children_stop_and_return),
-        IN_TERMINAL(rows_go_to_files_and_the_pager), IN_TERMINAL(settings_bind_keys_and_the_mouse),
-        IN_TERMINAL(a_screen_reader_hears_alerts),   IN_TERMINAL(shutdown_ends_the_plain_console),
-        IN_TERMINAL(a_pager_ends_with_the_console),  IN_TERMINAL(source_of_a_pipe_can_be_canceled),
+        IN_TERMINAL(the_three_stories_come_true),
+        IN_TERMINAL(tagged_children_stop_and_return),
+        IN_TERMINAL(rows_go_to_files_and_the_pager),
+        IN_TERMINAL(settings_bind_keys_and_the_mouse),
+        IN_TERMINAL(a_screen_reader_hears_alerts),
+        IN_TERMINAL(shutdown_ends_the_plain_console),
+        IN_TERMINAL(shutdown_ends_a_console_that_is_not_open),
+        IN_TERMINAL(a_pager_ends_with_the_console),
+        IN_TERMINAL(source_of_a_pipe_can_be_canceled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

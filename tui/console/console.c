@@ -31,7 +31,6 @@
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "ipc/language/home.h"
-#include "tui/console/connection.h"
 #include "tui/console/errands.h"
 #include "tui/console/plain.h"
 #include "tui/console/runner.h"
@@ -438,18 +437,6 @@ static void run_screen(struct console *console, const struct ph_console_options 
     ph_screen_fini(&console->screen);
 }
 
-/* Opens a first client, so that an error is printed before the terminal is switched to the full
- * screen. */
-static int try_client(const struct console *console, struct ph_error *error)
-{
-    struct ph_connection connection;
-    ph_connection_init(&connection, console->open_client, console->arg);
-    memcpy(connection.hub, console->hub, sizeof connection.hub);
-    int rc = ph_connection_open(&connection, error);
-    ph_connection_fini(&connection);
-    return rc;
-}
-
 static int complain(int code, const struct ph_error *error)
 {
     const char *said = error->text[0] ? error->text : ph_error_text(code);
@@ -467,16 +454,13 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     struct ph_term_options look = {.monochrome = options->monochrome, .ascii = options->ascii};
     sigset_t before;
     snprintf(console.hub, sizeof console.hub, "%s", options->hub ? options->hub : "");
-    int rc = try_client(&console, &error);
-    if (rc < 0)
-        return complain(rc, &error);
     console.signal_fd = open_signals(&before);
     console.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     console.runner = ph_runner_create(open_client, arg, console.event_fd);
     ph_runner_use(console.runner, console.hub);
     console.source =
         ph_source_create(open_client, arg, console.hub, console.event_fd, period_of(options));
-    rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
+    int rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
     if (rc == 0)
         run_screen(&console, options);
     else if (rc == PH_EUNSUPPORTED)

@@ -38,9 +38,9 @@ struct ph_console_options {
 typedef int (*ph_console_open)(void *arg, struct ph_client **client, struct ph_error *error);
 
 /* Runs until the operator quits (0), types `exit N` (N), or SIGTERM, SIGINT, SIGHUP or SIGQUIT
- * arrives (128 + its number). Needs a terminal on stdin and stdout. Without one, or if the first
- * client cannot be opened, it prints the reason and returns the exit code of docs/commands.md. If
- * the terminal cannot move its cursor (TERM=dumb), it reads and answers line by line instead. */
+ * arrives (128 + its number). Needs a terminal on stdin and stdout. Without one, it prints the
+ * reason and returns the exit code of docs/commands.md. If the terminal cannot move its cursor
+ * (TERM=dumb), it reads and answers line by line instead. */
 int ph_console_run(ph_console_open open_client, void *arg,
                    const struct ph_console_options *options);
 

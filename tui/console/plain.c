@@ -112,7 +112,7 @@ static void on_event(struct plain *plain, int event_fd)
         plain->said.count = 0;
     }
     plain->running = false;
-    plain->ended = result.exited;
+    plain->ended |= result.exited; /* a signal may have come in the same round */
     plain->code = result.exited ? result.code : plain->code;
     if (!plain->ended)
         prompt();

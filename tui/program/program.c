@@ -614,6 +614,19 @@ static uint64_t own_children(void *arg)
     return children;
 }
 
+/* Before the console takes the terminal and the signals: an error stays on the screen, and Ctrl-C
+ * ends the wait for a node that does not answer. */
+static int try_client(struct ph_program *program)
+{
+    struct ph_error error = {0};
+    struct ph_client *client;
+    if (ph_program_open_client(program, &client, &error) < 0)
+        return ph_program_fail(program, &error);
+    int code = ph_run_exit_code(use_hub(program, client));
+    client->close(client);
+    return code;
+}
+
 static int run_console(struct ph_program *program)
 {
     struct ph_console_options options = program->options->console;
@@ -621,9 +634,14 @@ static int run_console(struct ph_program *program)
         options.own_children = own_children;
     if (program->options->mode == PH_MODE_ATTACH && program->options->hub_count)
         options.hub = program->options->hubs[0];
-    int code = ph_console_run(open_for_console, program, &options);
-    /* Acquire: pairs with the release in ph_program_on_shutdown. */
-    return atomic_load_explicit(&program->shutdown, memory_order_acquire) ? 0 : code;
+    int code = try_client(program);
+    ph_signals_stop(&program->signals); /* they are the console's now */
+    if (ph_program_signal(program))
+        code = code_of(ph_program_signal(program));
+    else if (code == 0)
+        code = ph_console_run(open_for_console, program, &options);
+    ph_signals_start(&program->signals, on_signal, program);
+    return code;
 }
 
 static int run_node(struct ph_program *program)
@@ -658,14 +676,11 @@ static int act(struct ph_program *program)
         return code;
     }
     int code = mode == PH_MODE_ATTACH ? find_endpoint(program) : start_node(program);
-    if (code)
-        return code;
     if (!program->console)
-        return run_scripts(program);
-    ph_signals_stop(&program->signals); /* they are the console's now */
-    code = run_console(program);
-    ph_signals_start(&program->signals, on_signal, program);
-    return code;
+        return code ? code : run_scripts(program);
+    code = code ? code : run_console(program);
+    /* Acquire: pairs with the release in ph_program_on_shutdown. */
+    return atomic_load_explicit(&program->shutdown, memory_order_acquire) ? 0 : code;
 }
 
 static void init(struct ph_program *program, struct ph_options *options)

@@ -80,6 +80,7 @@ void ph_program_on_shutdown(void *arg)
     atomic_store_explicit(&program->shutdown, true, memory_order_release);
     if (program->console) {
         pthread_kill(program->thread, SIGTERM); /* blocked there; only the console reads it */
+        ph_program_cancel(program); /* the configuration, if the console is not open yet */
     } else if (program->options->mode == PH_MODE_EMBEDDED &&
                pthread_equal(pthread_self(), program->thread)) {
         program->run.exited = true; /* the script itself said so: it ends behind this command */
