@@ -169,9 +169,10 @@ int ph_command_diff(struct ph_session *session, const struct ph_args *args)
     ph_text_fini(&known);
     session->place.reload(session->place.reload_arg, &diff);
     say_notes(session, &diff);
-    rc = diff.code ? ph_session_error(session, NULL, PH_EFAILED,
-                                      "the configuration is broken: `reload` would change "
-                                      "nothing")
+    const char *failure = diff.cut_short
+                              ? "the node ends before the configuration is compared"
+                              : "the configuration is broken: `reload` would change nothing";
+    rc = diff.code ? ph_session_error(session, NULL, PH_EFAILED, "%s", failure)
                    : ph_changes_print(&diff.changes, session->sink, session->form);
     ph_text_fini(&diff.notes.text);
     ph_text_fini(&diff.changes);

@@ -253,6 +253,7 @@ void ph_configure_compare(struct ph_configure *configure, const char *path,
     reload->code = read_file(configure, path, !reload->file, &script);
     if (reload->code == 0)
         reload->code = look(configure, script, NULL);
+    reload->cut_short = reload->code == ph_run_exit_code(PH_ECANCELED);
     take_changes(copy, reload);
     ph_unchanged_fini(&configure->unchanged);
     ph_script_destroy(script);

@@ -41,6 +41,8 @@ for command in diff reload; do
     eventually reads_silent "$reader"
     kill -TERM "$reader"
     eventually is_gone "$reader"
+    eventually is_gone "$LAST"
+    expect_code 1 grep broken "$DIR/asks.log"
 done
 background endless "$PROCHUB" -e "source $DIR/silent"
 reader=$LAST
