@@ -689,7 +689,7 @@ static void control_c_hides_no_use(void **state)
 }
 
 /* The hub of --hub is asked for before the console takes the terminal. */
-static void control_c_ends_the_wait_for_a_mute_node(void **state)
+static void signals_end_the_wait_for_a_mute_node(void **state)
 {
     struct far *far = *state;
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -697,11 +697,27 @@ static void control_c_ends_the_wait_for_a_mute_node(void **state)
     snprintf(address.sun_path, sizeof address.sun_path, "%s", far->path);
     assert_int_equal(bind(mute.fd, (const struct sockaddr *)&address, sizeof address), 0);
     assert_int_equal(listen(mute.fd, 1), 0);
-    vt_start(&far->vt, 24, 80, usual, (const char *[]){"attach", far->endpoint, "--hub=h", NULL});
-    assert_int_equal(poll(&mute, 1, 20000), 1);
-    vt_send(&far->vt, "\x03");
-    assert_int_equal(WEXITSTATUS(vt_await_end(&far->vt)), 128 + SIGINT);
+    for (const int *number = (const int[]){SIGINT, SIGHUP, 0}; *number; number++) {
+        vt_stop(&far->vt);
+        vt_start(&far->vt, 24, 80, usual,
+                 (const char *[]){"attach", far->endpoint, "--hub=h", NULL});
+        assert_int_equal(poll(&mute, 1, 20000), 1);
+        int accepted = accept4(mute.fd, NULL, NULL, SOCK_CLOEXEC);
+        assert_int_equal(kill(far->vt.pid, *number), 0);
+        assert_int_equal(WEXITSTATUS(vt_await_end(&far->vt)), 128 + *number);
+        close(accepted);
+    }
     close(mute.fd);
+}
+
+/* As from --hub="$HUB" without that variable. */
+static void empty_hub_is_the_first_one(void **state)
+{
+    struct far *far = *state;
+    start_node(far);
+    assert_true(eventually(answers, far, 20000));
+    vt_start(&far->vt, 24, 80, usual, (const char *[]){"attach", far->endpoint, "--hub=", NULL});
+    vt_await(&far->vt, "far/default");
 }
 
 #define IN_TERMINAL(test) cmocka_unit_test_setup_teardown(test, set_up_closed, tear_down)
@@ -731,8 +747,9 @@ int main(void)
         IN_TERMINAL(ignored_hangup_does_not_end_it),
         IN_CONSOLE(suspending_comes_back_whole),
         IN_CONSOLE(control_c_ends_what_runs),
-        cmocka_unit_test_setup_teardown(control_c_ends_the_wait_for_a_mute_node, set_up_far,
+        cmocka_unit_test_setup_teardown(signals_end_the_wait_for_a_mute_node, set_up_far,
                                         tear_down_far),
+        cmocka_unit_test_setup_teardown(empty_hub_is_the_first_one, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(control_c_hides_no_use, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(silence_is_noticed_between_fetches, set_up_far,
                                         tear_down_far),

@@ -616,13 +616,13 @@ static uint64_t own_children(void *arg)
 
 /* Before the console takes the terminal and the signals: an error stays on the screen, and Ctrl-C
  * ends the wait for a node that does not answer. */
-static int try_client(struct ph_program *program)
+static int try_client(struct ph_program *program, const char *hub)
 {
     struct ph_error error = {0};
     struct ph_client *client;
     if (ph_program_open_client(program, &client, &error) < 0)
         return ph_program_fail(program, &error);
-    int code = ph_run_exit_code(use_hub(program, client));
+    int code = hub && *hub ? ph_run_exit_code(use_hub(program, client)) : 0;
     client->close(client);
     return code;
 }
@@ -634,7 +634,7 @@ static int run_console(struct ph_program *program)
         options.own_children = own_children;
     if (program->options->mode == PH_MODE_ATTACH && program->options->hub_count)
         options.hub = program->options->hubs[0];
-    int code = try_client(program);
+    int code = try_client(program, options.hub);
     ph_signals_stop(&program->signals); /* they are the console's now */
     if (ph_program_signal(program))
         code = code_of(ph_program_signal(program));

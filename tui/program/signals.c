@@ -104,7 +104,7 @@ static void *take_signals(void *arg)
             reap_orphans(signals);
         else if (number == SIGHUP || (ends && !is_echo(signals, &info)))
             signals->fn(signals->arg, number);
-        if (ends && signals->insists)
+        if (signals->insists && (ends || (number == SIGHUP && !ph_signal_is_ignored(SIGHUP))))
             unanswered = number;
     }
 }

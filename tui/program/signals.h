@@ -33,8 +33,8 @@ void ph_signals_block_for_console(void);
 /* Before any thread: Ctrl-Z does nothing. A node that is stopped loses its children. */
 void ph_signals_block_suspend(void);
 
-/* Before the program starts a child. `insists`: SIGINT and SIGTERM are told again after 2 s, for a
- * client whose node or reader does not answer. */
+/* Before the program starts a child. `insists`: a signal that ends it is told again after 2 s, for
+ * a client whose node or reader does not answer. */
 void ph_signals_init(struct ph_signals *, bool insists);
 
 /* `fn` is called on the thread for SIGINT SIGTERM SIGHUP, but not for one of the first two that a
