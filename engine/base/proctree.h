@@ -1,6 +1,6 @@
 /*
- * Finds the children and the state of a process, by reading /proc. Uses only the C
- * library, because prochub-keeper needs it, too.
+ * Finds the children and the state of a process, by reading /proc. Uses only the C library,
+ * because prochub-keeper needs it, too.
  *
  * The result may be out of date when it is used. The callers therefore signal only their own
  * unreaped children, whose pids cannot be reused, or what they have only just read.

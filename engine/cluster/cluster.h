@@ -143,9 +143,9 @@ void ph_cluster_goodbye(struct ph_hub *);                   /* after the end: te
  * them, or has waited long enough for an answer, it starts, stops and changes nothing. */
 bool ph_cluster_is_to_meet(const struct ph_hub *);
 
-/* What the whole hub wants of that id: NULL when it is stopped, or in a hub of one node. */
+/* In a read section: what the whole hub wants of that id. NULL: stopped, or no directory. */
 struct ph_spec *ph_cluster_wanted_spec(const struct ph_hub *, const char *id, size_t length);
-/* It is not wanted, and once was: it was stopped, or has ended. Both: any reader of RCU. */
+/* In a read section: it is not wanted, and once was. So it was stopped, or has ended. */
 bool ph_cluster_was_stopped(const struct ph_hub *, const char *id, size_t length);
 /* The child goes on with that spec, here or on another node, if it differs only in how it is kept.
  */

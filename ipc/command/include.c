@@ -262,7 +262,7 @@ static bool may_exit_itself(const struct ph_script *script, const struct ph_stat
     return false;
 }
 
-/* `includes` has the files that are known not to, so that each is read once. */
+/* `includes` has the files that were found to have no `exit`, so that each is read once. */
 static bool may_exit(const struct ph_script *script, const struct ph_statement *line,
                      struct ph_includes *includes)
 {

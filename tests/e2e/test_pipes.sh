@@ -46,6 +46,7 @@ for command in diff reload; do
 done
 background endless "$PROCHUB" -e "source $DIR/silent"
 reader=$LAST
+eventually reads_silent "$reader"
 exec {writer}>"$DIR/silent"
 kill -TERM "$reader"
 writes_until_gone() { (echo >&"$writer"); is_gone "$reader"; }
