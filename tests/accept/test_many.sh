@@ -45,19 +45,33 @@ worst=$("$python" -c "$early" "$prochub" "$dir/sleeper" "$patience")
 [[ $worst =~ ^[0-9]+$ ]] || fail "$worst"
 report "slowest command of the script over $n children: $worst ms"
 
+bytes_per_child()
+{
+    echo $((($(rss_kib "${node_pid[n1]}") - before) * 1024 / n))
+}
+
+# settles BYTES WHAT: freed memory stays resident for an RCU grace period and jemalloc's decay, so one
+# sample would count up to a second set of children. Sanitizers keep freed memory on purpose.
+settles()
+{
+    ! is_plain || eventually 20 is_within "$1"
+    report "$2: $(bytes_per_child) bytes per child"
+}
+
+is_within()
+{
+    bytes_per_child >"$dir/out"
+    [ "$(<"$dir/out")" -le "$1" ]
+}
+
 rule "a running node takes at most 400 bytes for a child"
 node n1
 at n1 -e 'start warm-[1..100] module=counter' -e 'stop all' >/dev/null
 before=$(rss_kib "${node_pid[n1]}")
 exits 0 at n1 -o json -e "start w-[1..$n] module=counter"
 json "v[0]['changed'] == $n"
-after=$(rss_kib "${node_pid[n1]}")
-each=$(((after - before) * 1024 / n))
-if is_plain; then
-    at_most "$each" 440 bytes "memory per counter child, with its state"
-else
-    report "memory per counter child under a sanitizer: $each bytes"
-fi
+settles 400 "counters with their state"
+first=$(bytes_per_child)
 
 rule "starting what runs already changes nothing"
 exits 0 at n1 -o json -e "start w-[1..$n] module=counter"
@@ -70,14 +84,15 @@ exits 0 at n1 -o json -e 'children limit=10 sort=-restarts' -e 'count where stat
 json "len(v[0]) == 10 and v[1]['count'] == $n and [c['id'] for c in v[2]] == ['w-$((n - 1))', 'w-$n']"
 report "list, count and range: $took ms"
 
-rule "memory comes back: a second round takes hardly more than the first"
+rule "memory comes back: further rounds take hardly more than the first"
 for _ in 1 2 3; do
     at n1 -e 'stop all' -e "start w-[1..$n] module=counter" >/dev/null
 done
-again=$(rss_kib "${node_pid[n1]}")
-report "after three more rounds: $(((again - before) * 1024 / n)) bytes per child"
-! is_plain || [ $((again - before)) -le $(((after - before) * 3 / 2 + 4096)) ] ||
-    fail "from $before over $after to $again KiB"
+settles $((first * 6 / 5)) "after three more rounds"
+
+rule "a node without children gives most of their memory back to the system"
+at n1 -e 'stop all' >/dev/null
+settles $((first / 2)) "after the stop"
 node_end n1
 
 # cost/reload holds the instructions. This limit is ten times the usual time, so no load reaches it.
