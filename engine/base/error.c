@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/fds.h"
 #include "engine/base/text.h"
+#include "engine/base/thread.h"
 
 enum ph_class ph_error_class(int code)
 {
@@ -74,6 +76,13 @@ const char *ph_error_text(int code)
         return text ? text : "unknown error";
     }
     }
+}
+
+const char *ph_limit_cure(int code)
+{
+    if (code == -EAGAIN)
+        return "; " PH_THREADS_CURE;
+    return code == -EMFILE ? "; " PH_FDS_CURE : "";
 }
 
 int ph_error_set(struct ph_error *error, int code, const char *format, ...)

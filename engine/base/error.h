@@ -35,6 +35,10 @@ enum ph_class ph_error_class(int code);
 /* The word of the command language for a class: "failed", "usage", "not-found", … */
 const char *ph_class_name(enum ph_class);
 
+/* For the end of a message about threads or descriptors that could not be had: "; " and the limit
+ * to raise, or "" if `code` is about neither. */
+const char *ph_limit_cure(int code);
+
 /* Formats a text into `error`, which may be NULL, and returns `code`. A text that is too long is
  * cut and ends in "...". */
 int ph_error_set(struct ph_error *error, int code, const char *format, ...)

@@ -131,6 +131,21 @@ static void destroy_parts(struct ph_node *node, struct ph_error *uncopied)
     ph_free(node);
 }
 
+static int lacks_thread(int code, struct ph_error *error)
+{
+    return ph_error_set(error, code, "cannot start the node's threads: %s%s", ph_error_text(code),
+                        ph_limit_cure(code));
+}
+
+/* liburcu aborts if it gets no thread. Several are tried, because the kernel counts a thread for a
+ * moment after its join. No node runs with fewer. */
+static int check_threads(struct ph_error *error)
+{
+    enum { THREADS = 4 };
+    int rc = ph_threads_try(THREADS);
+    return rc ? lacks_thread(rc, error) : 0;
+}
+
 int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
                    struct ph_error *error)
 {
@@ -147,6 +162,8 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
     if (rc == 0)
         rc = ph_node_check_times(config->heartbeat_ms, config->dead_after_ms, config->lease_ms,
                                  error);
+    if (rc == 0)
+        rc = check_threads(error);
     if (rc) {
         ph_free(node);
         return rc;
@@ -165,7 +182,7 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
     if (rc == 0)
         rc = ph_sched_create(config->workers, seed, &node->sched);
     if (rc)
-        ph_error_set(error, rc, "cannot start the node's threads: %s", ph_error_text(rc));
+        lacks_thread(rc, error);
     node->incarnation = ph_incarnation((uint64_t)ph_wall_ms(), ph_prng_next(&node->prng));
     if (rc == 0)
         rc = open_state(node, config, error);

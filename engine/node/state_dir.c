@@ -450,8 +450,8 @@ static struct ph_state_dir *create(void)
 
 static int lacks_thread(int code, struct ph_error *error)
 {
-    return ph_error_set(error, code, "cannot start a thread for the journals: %s",
-                        ph_error_text(code));
+    return ph_error_set(error, code, "cannot start a thread for the journals: %s%s",
+                        ph_error_text(code), ph_limit_cure(code));
 }
 
 /* Destroys the directory if there is an error, or has been one (`rc`). */

@@ -1,5 +1,6 @@
 #include "ipc/api/metrics_server.h"
 
+#include <errno.h>
 #include <microhttpd.h>
 #include <string.h>
 
@@ -72,7 +73,12 @@ static int start_daemon(struct ph_metrics_server *server)
         (unsigned)PH_METRICS_CLIENTS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)PH_METRICS_IDLE_S, MHD_OPTION_END);
     ph_thread_restore_signals(&before);
-    return server->daemon ? 0 : PH_EFAILED;
+    if (server->daemon)
+        return 0;
+    /* libmicrohttpd does not say why. It needs a descriptor and a thread. */
+    if (!ph_fds_have_room(PH_FDS_ALL))
+        return -EMFILE;
+    return ph_threads_try(1) ? -EAGAIN : PH_EFAILED;
 }
 
 int ph_metrics_server_start(struct ph_node *node, struct ph_linking *linking, const char *address,
@@ -90,9 +96,10 @@ int ph_metrics_server_start(struct ph_node *node, struct ph_linking *linking, co
     if (rc == 0)
         rc = start_daemon(server);
     if (rc < 0) {
+        const char *cure = ph_limit_cure(rc);
         ph_metrics_server_stop(server);
-        return ph_error_set(error, rc, "metrics: cannot listen at %s: %s; choose another port",
-                            endpoint, ph_error_text(rc));
+        return ph_error_set(error, rc, "metrics: cannot listen at %s: %s%s", endpoint,
+                            ph_error_text(rc), *cure ? cure : "; choose another port");
     }
     *result = server;
     return 0;

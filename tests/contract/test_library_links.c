@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "tests/lib/eventually.h"
+#include "tests/lib/no_threads.h"
 
 static bool see_node(void *seen, const struct ph_node_item *node)
 {
@@ -93,24 +94,46 @@ static void node_listens_after_a_refusal(void **state)
     end(&two);
 }
 
-/* No thread can have a stack of that size. libzmq would abort the program. */
+/* libzmq would abort the program. */
 static void listen_without_threads_is_refused(void **state)
 {
     (void)state;
     struct embedded one = embed("n1", NULL);
     struct ph_error error = {0};
-    pthread_attr_t usual, huge;
-    pthread_getattr_default_np(&usual);
-    pthread_attr_init(&huge);
-    pthread_attr_setstacksize(&huge, (size_t)1 << 60);
-    pthread_setattr_default_np(&huge);
+    size_t usual = refuse_threads();
     int rc = ph_node_listen(one.node, NULL, &error);
-    pthread_setattr_default_np(&usual);
+    allow_threads(usual);
     assert_true(rc < 0);
     assert_non_null(strstr(error.text, "TasksMax="));
     assert_int_equal(ph_node_listen(one.node, NULL, NULL), 0);
-    pthread_attr_destroy(&huge);
-    pthread_attr_destroy(&usual);
+    end(&one);
+}
+
+/* liburcu would abort the program, but only at the first node: so this test comes first. */
+static void node_without_threads_is_refused(void **state)
+{
+    (void)state;
+    struct ph_node *node;
+    struct ph_error error = {0};
+    size_t usual = refuse_threads();
+    int rc = ph_node_create(NULL, &node, &error);
+    allow_threads(usual);
+    assert_true(rc < 0);
+    assert_non_null(strstr(error.text, "TasksMax="));
+}
+
+/* It would wait for a thread in silence. */
+static void start_without_threads_fails_with_the_cure(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    struct ph_error error = {0};
+    size_t usual = refuse_threads();
+    int rc = ph_shell_run(one.shell, "start p -- sleep 1000", NULL, &error);
+    allow_threads(usual);
+    assert_int_equal(rc, PH_EFAILED);
+    assert_non_null(strstr(error.text, "TasksMax="));
+    run(one.shell, "start p -- sleep 1000", NULL);
     end(&one);
 }
 
@@ -374,11 +397,13 @@ static void ended_hub_refuses_requests(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(node_without_threads_is_refused),
         cmocka_unit_test(lists_cover_the_whole_hub),
         cmocka_unit_test(dispatch_needs_no_names),
         cmocka_unit_test(dispatch_to_an_empty_name_is_refused),
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(listen_without_threads_is_refused),
+        cmocka_unit_test(start_without_threads_fails_with_the_cure),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
         cmocka_unit_test(fenced_node_says_why_nothing_starts),

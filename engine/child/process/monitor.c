@@ -312,7 +312,8 @@ err_fini:
     close_loop(monitor);
 err_free:
     ph_free(monitor);
-    return ph_error_set(error, rc, "cannot start the monitor of OS processes: %s", strerror(-rc));
+    return ph_error_set(error, rc, "cannot start the monitor of OS processes: %s%s", strerror(-rc),
+                        ph_limit_cure(rc));
 }
 
 void ph_monitor_stop(struct ph_monitor *monitor)
