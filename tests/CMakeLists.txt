@@ -571,6 +571,7 @@ endif()
 ph_e2e(completion)
 if(PH_SANITIZE STREQUAL "")
   ph_e2e(allocator)
+  ph_e2e(no_threads)
   ph_scaled(accept install)
   ph_scaled(accept package) # fetches a Debian system
   set_tests_properties(accept/package PROPERTIES LABELS slow TIMEOUT 1800

@@ -726,6 +726,18 @@ static void fini(struct ph_program *program)
     pthread_mutex_destroy(&program->lock);
 }
 
+/* A node has to end in order. A client goes on without the thread, since it may be about to stop
+ * the child that has used the threads up. */
+static int take_signals(struct ph_program *program)
+{
+    struct ph_error error;
+    int rc = ph_signals_start(&program->signals, on_signal, program);
+    if (rc == 0 || program->options->mode == PH_MODE_ATTACH || program->options->check)
+        return 0;
+    ph_error_set(&error, rc, "cannot start a thread: %s%s", ph_error_text(rc), ph_limit_cure(rc));
+    return ph_program_fail(program, &error);
+}
+
 int ph_program_main(struct ph_options *options)
 {
     struct ph_program program;
@@ -734,8 +746,9 @@ int ph_program_main(struct ph_options *options)
         open_log(&program);
     else
         warn_of_options(&program);
-    ph_signals_start(&program.signals, on_signal, &program);
-    int code = read_scripts(&program);
+    int code = take_signals(&program);
+    if (code == 0)
+        code = read_scripts(&program);
     if (code == 0 && options->mode != PH_MODE_ATTACH)
         code = read_setup(&program);
     if (code == 0 && !options->check)

@@ -109,17 +109,32 @@ static void *take_signals(void *arg)
     }
 }
 
-void ph_signals_start(struct ph_signals *signals, void (*fn)(void *arg, int signal_number),
-                      void *arg)
+static void leave_to_kernel(void)
+{
+    static const int ends[] = {SIGINT, SIGTERM, SIGHUP};
+    sigset_t set;
+    sigemptyset(&set);
+    add(&set, ends, sizeof ends / sizeof ends[0]);
+    pthread_sigmask(SIG_UNBLOCK, &set, NULL);
+}
+
+int ph_signals_start(struct ph_signals *signals, void (*fn)(void *arg, int signal_number),
+                     void *arg)
 {
     atomic_init(&signals->stop, false);
     signals->fn = fn;
     signals->arg = arg;
-    pthread_create(&signals->thread, NULL, take_signals, signals);
+    int rc = -pthread_create(&signals->thread, NULL, take_signals, signals);
+    signals->has_thread = rc == 0;
+    if (rc)
+        leave_to_kernel();
+    return rc;
 }
 
 void ph_signals_stop(struct ph_signals *signals)
 {
+    if (!signals->has_thread)
+        return;
     /* Release: pairs with the acquire in take_signals. */
     atomic_store_explicit(&signals->stop, true, memory_order_release);
     pthread_kill(signals->thread, SIGUSR2);

@@ -14,6 +14,7 @@
 
 struct ph_signals {
     pthread_t thread;
+    bool has_thread;
     atomic_bool stop;
     void (*fn)(void *arg, int signal_number);
     void *arg;
@@ -38,8 +39,8 @@ void ph_signals_block_suspend(void);
 void ph_signals_init(struct ph_signals *, bool insists);
 
 /* `fn` is called on the thread for SIGINT SIGTERM SIGHUP, but not for one of the first two that a
- * program repeats at once. */
-void ph_signals_start(struct ph_signals *, void (*fn)(void *arg, int signal_number), void *arg);
+ * program repeats at once. Returns -errno if there is no thread: then they end the program. */
+int ph_signals_start(struct ph_signals *, void (*fn)(void *arg, int signal_number), void *arg);
 void ph_signals_stop(struct ph_signals *);
 
 #endif
