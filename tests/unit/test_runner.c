@@ -15,6 +15,7 @@
 #include "engine/base/error.h"
 #include "engine/prochub.h"
 #include "ipc/command/client.h"
+#include "tests/lib/no_threads.h"
 
 enum { PATIENCE_MS = 60000 };
 
@@ -196,6 +197,28 @@ static void cancel_of_sleep_spares_the_next_command(void **state)
     ph_node_destroy(node);
 }
 
+/* The console stays, and works when threads can be had again. */
+static void command_without_a_thread_fails(void **state)
+{
+    (void)state;
+    struct slow_client slow = {.client = {.run = count_statement,
+                                          .cancel = do_nothing,
+                                          .reset = do_nothing,
+                                          .close = do_nothing}};
+    int event_fd = eventfd(0, EFD_CLOEXEC);
+    size_t usual = refuse_threads();
+    assert_true(ph_runner_destroy(ph_runner_create(open_given, &slow.client, event_fd)));
+    struct ph_runner *runner = ph_runner_create(open_given, &slow.client, event_fd);
+    ph_runner_start(runner, "stop w");
+    allow_threads(usual);
+    assert_int_equal(await_code(runner, event_fd), PH_CLASS_FAILED);
+    ph_runner_start(runner, "stop w");
+    assert_int_equal(await_code(runner, event_fd), 0);
+    assert_int_equal(slow.statements, 1);
+    ph_runner_destroy(runner);
+    close(event_fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +226,7 @@ int main(void)
         cmocka_unit_test(cancel_ends_the_choice_of_the_hub),
         cmocka_unit_test(client_that_a_cancel_ended_is_replaced),
         cmocka_unit_test(cancel_of_sleep_spares_the_next_command),
+        cmocka_unit_test(command_without_a_thread_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include "engine/base/base.h"
 #include "ipc/command/client.h"
 #include "tests/lib/eventually.h"
+#include "tests/lib/no_threads.h"
 
 enum { PATIENCE_MS = 20000 };
 
@@ -69,10 +70,40 @@ static void fetch_on_a_dead_connection_is_repeated(void **state)
     close(event_fd);
 }
 
+/* Each `use` starts new threads, so a console that has run for days can lack them. */
+static void missing_threads_are_reported_and_started_later(void **state)
+{
+    (void)state;
+    struct restarted restarted = {
+        .client = {.run = run, .cancel = do_nothing, .reset = do_nothing, .close = do_nothing},
+        .awaited = 1};
+    struct ph_wants wants = {0};
+    struct ph_model model;
+    int event_fd = eventfd(0, EFD_CLOEXEC);
+    struct ph_source *source = ph_source_create(open_client, &restarted.client, "", event_fd, 100);
+    size_t usual = refuse_threads();
+    source = ph_source_switch(source, "");
+    bool started = ph_source_start(source);
+    allow_threads(usual);
+    assert_false(started);
+    ph_model_init(&model);
+    ph_source_take(source, &wants, &model);
+    assert_non_null(strstr(ph_text_str(&model.problem), "TasksMax="));
+    ph_want(&wants, PH_SLOT_NODES, PH_ON_CHANGE, "nodes");
+    ph_source_ask(source, &wants, PH_ON_CHANGE);
+    assert_true(ph_source_start(source));
+    assert_true(eventually(has_fetched, &restarted, PATIENCE_MS));
+    ph_source_destroy(source);
+    ph_model_fini(&model);
+    ph_wants_fini(&wants);
+    close(event_fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fetch_on_a_dead_connection_is_repeated),
+        cmocka_unit_test(missing_threads_are_reported_and_started_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

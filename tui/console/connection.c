@@ -22,6 +22,13 @@ void ph_connection_fini(struct ph_connection *connection)
     pthread_mutex_destroy(&connection->lock);
 }
 
+bool ph_connection_start(struct ph_connection *connection, void *(*run)(void *), void *arg)
+{
+    if (!connection->has_thread)
+        connection->has_thread = pthread_create(&connection->thread, NULL, run, arg) == 0;
+    return connection->has_thread;
+}
+
 static int use_hub(struct ph_client *client, const char *hub, struct ph_error *error)
 {
     struct ph_word words[] = {
@@ -109,8 +116,10 @@ void ph_connection_cancel(struct ph_connection *connection)
     pthread_mutex_unlock(&connection->lock);
 }
 
-bool ph_connection_join(struct ph_connection *connection, pthread_t thread)
+bool ph_connection_join(struct ph_connection *connection)
 {
+    if (!connection->has_thread)
+        return true;
     for (int i = 0; i < JOIN_STEPS; i++) {
         struct timespec until;
         ph_connection_cancel(connection);
@@ -119,9 +128,9 @@ bool ph_connection_join(struct ph_connection *connection, pthread_t thread)
         until.tv_nsec += JOIN_STEP_MS * 1000000L;
         until.tv_sec += until.tv_nsec / 1000000000L;
         until.tv_nsec %= 1000000000L;
-        if (pthread_timedjoin_np(thread, NULL, &until) == 0)
+        if (pthread_timedjoin_np(connection->thread, NULL, &until) == 0)
             return true;
     }
-    pthread_detach(thread);
+    pthread_detach(connection->thread);
     return false;
 }

@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
+#include "engine/base/fds.h"
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "ipc/language/home.h"
@@ -277,6 +278,7 @@ static void on_tick(struct console *console)
     struct ph_model *model = &console->screen.model;
     console->tick_at_ms = model->now_ms + TICK_MS;
     model->zero_ms = ph_wall_of(0);
+    (void)ph_source_start(console->source);
     bool asks = console->screen.overlay == PH_OVERLAY_CONFIRM;
     if ((model->paused && !asks) || model->link != PH_LINK_LIVE)
         return;
@@ -393,6 +395,8 @@ static bool wants_plain(const struct ph_console_options *options)
     return options->plain || (accessible && ph_parse_yes(accessible, &yes) && yes);
 }
 
+enum { FDS_NEEDED = 4 }; /* signals, events, and its duplicates for runner and source */
+
 static int open_signals(sigset_t *before)
 {
     static const int numbers[] = {SIGWINCH, SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGTSTP, SIGCONT};
@@ -453,6 +457,10 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     struct ph_error error = {0};
     struct ph_term_options look = {.monochrome = options->monochrome, .ascii = options->ascii};
     sigset_t before;
+    if (!ph_fds_are_free(PH_FDS_ALL, FDS_NEEDED)) {
+        ph_error_set(&error, -EMFILE, "too few descriptors for a console: raise `ulimit -n`");
+        return complain(-EMFILE, &error);
+    }
     snprintf(console.hub, sizeof console.hub, "%s", options->hub ? options->hub : "");
     console.signal_fd = open_signals(&before);
     console.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -219,7 +219,8 @@ int ph_plain_run(struct ph_runner *runner, struct ph_source **source, int event_
             {.fd = event_fd, .events = POLLIN},
             {.fd = plain.running ? -1 : STDIN_FILENO, .events = POLLIN},
         };
-        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) ? POLL_MS : -1) < 0)
+        bool has_threads = ph_source_start(plain.source);
+        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) || !has_threads ? POLL_MS : -1) < 0)
             continue;
         if (fds[0].revents)
             on_signal(&plain, signal_fd);

@@ -18,7 +18,6 @@
 struct ph_runner {
     /* Immutable after create. */
     int event_fd;
-    pthread_t thread;
     struct ph_connection connection;
 
     /* Only for the thread. */
@@ -230,7 +229,8 @@ struct ph_runner *ph_runner_create(ph_console_open open_client, void *arg, int e
     ph_connection_init(&runner->connection, open_client, arg);
     pthread_mutex_init(&runner->lock, NULL);
     pthread_cond_init(&runner->changed, NULL);
-    ph_assert(pthread_create(&runner->thread, NULL, work, runner) == 0);
+    /* Now, because later the children of this process may have taken all threads. */
+    (void)ph_connection_start(&runner->connection, work, runner);
     return runner;
 }
 
@@ -267,7 +267,7 @@ bool ph_runner_destroy(struct ph_runner *runner)
     pthread_cond_broadcast(&runner->changed);
     pthread_mutex_unlock(&runner->lock);
     ph_runner_cancel(runner);
-    if (!ph_connection_join(&runner->connection, runner->thread))
+    if (!ph_connection_join(&runner->connection))
         return false; /* the thread still hangs in its client and uses the memory */
     ph_connection_fini(&runner->connection);
     ph_free(runner->text);
@@ -279,6 +279,13 @@ bool ph_runner_destroy(struct ph_runner *runner)
     return true;
 }
 
+static void refuse_locked(struct ph_runner *runner)
+{
+    ph_text_put(&runner->output, PH_CONSOLE_NO_THREAD "\n");
+    runner->result = (struct ph_runner_result){.done = true, .code = PH_CLASS_FAILED};
+    wake_ui(runner);
+}
+
 void ph_runner_start(struct ph_runner *runner, const char *text)
 {
     ph_runner_start_into(runner, text, -1, PH_FORM_TABLE);
@@ -286,13 +293,17 @@ void ph_runner_start(struct ph_runner *runner, const char *text)
 
 void ph_runner_start_into(struct ph_runner *runner, const char *text, int fd, enum ph_form form)
 {
+    bool has_thread = ph_connection_start(&runner->connection, work, runner);
     pthread_mutex_lock(&runner->lock);
     runner->fd = fd;
     runner->form = form;
     runner->canceled = false;
-    runner->text = ph_copy_text(text, strlen(text));
     ph_text_clear(&runner->output);
     runner->result = (struct ph_runner_result){0};
+    if (has_thread)
+        runner->text = ph_copy_text(text, strlen(text));
+    else
+        refuse_locked(runner);
     pthread_cond_broadcast(&runner->changed);
     pthread_mutex_unlock(&runner->lock);
 }

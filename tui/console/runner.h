@@ -24,7 +24,8 @@ struct ph_runner *ph_runner_create(ph_console_open open_client, void *arg, int e
 /* False: its thread hangs and is left behind, and may still write to the `fd` of its command. */
 bool ph_runner_destroy(struct ph_runner *);
 
-/* Runs a command, whose text is copied. No other command may be running. */
+/* Runs a command, whose text is copied. No other command may be running. It fails if the runner
+ * has no thread and gets none. */
 void ph_runner_start(struct ph_runner *, const char *text);
 /* The same, but its rows are written to `fd` in that form. `fd` is borrowed until it has ended. */
 void ph_runner_start_into(struct ph_runner *, const char *text, int fd, enum ph_form);

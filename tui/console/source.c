@@ -40,7 +40,6 @@ struct ph_source {
     /* Immutable after create. */
     int event_fd;
     unsigned period_ms;
-    pthread_t watcher, fetcher;
     struct ph_connection watch, fetch;
 
     struct ph_text asked[PH_SLOTS]; /* the latest command of each slot; only for the UI thread */
@@ -253,6 +252,23 @@ static void *fetch(void *arg)
 
 /* ---- The UI thread's side ------------------------------------------------------------------- */
 
+/* The watcher comes last, so no status hides that a thread is missing. */
+bool ph_source_start(struct ph_source *source)
+{
+    return ph_connection_start(&source->fetch, fetch, source) &&
+           ph_connection_start(&source->watch, watch, source);
+}
+
+static void report_no_thread(struct ph_source *source)
+{
+    struct ph_data *data = ph_data_create(0);
+    data->code = PH_EFAILED;
+    ph_text_put(&data->error, PH_CONSOLE_NO_THREAD);
+    pthread_mutex_lock(&source->lock);
+    publish_locked(source, PH_SLOT_STATUS, data);
+    pthread_mutex_unlock(&source->lock);
+}
+
 struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const char *hub,
                                    int event_fd, unsigned period_ms)
 {
@@ -269,8 +285,8 @@ struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
     pthread_cond_init(&source->changed, &attr);
     pthread_condattr_destroy(&attr);
-    ph_assert(pthread_create(&source->watcher, NULL, watch, source) == 0);
-    ph_assert(pthread_create(&source->fetcher, NULL, fetch, source) == 0);
+    if (!ph_source_start(source))
+        report_no_thread(source);
     return source;
 }
 
@@ -280,8 +296,8 @@ void ph_source_destroy(struct ph_source *source)
     source->stopping = true;
     pthread_cond_broadcast(&source->changed);
     pthread_mutex_unlock(&source->lock);
-    bool watched = ph_connection_join(&source->watch, source->watcher);
-    bool fetched = ph_connection_join(&source->fetch, source->fetcher);
+    bool watched = ph_connection_join(&source->watch);
+    bool fetched = ph_connection_join(&source->fetch);
     if (!watched || !fetched)
         return; /* the thread still hangs in its client and uses the memory */
     for (enum ph_slot i = 0; i < PH_SLOTS; i++) {

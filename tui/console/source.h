@@ -27,6 +27,9 @@ struct ph_source;
  * "", for the one that a new client uses. */
 struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const char *hub,
                                    int event_fd, unsigned period_ms);
+/* A source that could not start its threads reports that as its status. This tries again, and
+ * returns whether both run. */
+bool ph_source_start(struct ph_source *);
 /* Destroys the source, and returns one like it for another hub. */
 struct ph_source *ph_source_switch(struct ph_source *, const char *hub);
 /* Ends both threads. A thread whose client does not return within a second is abandoned, together
