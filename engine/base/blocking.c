@@ -177,12 +177,9 @@ void ph_blocking_begin(struct ph_blocking *pool, struct ph_blocking_job *job)
     job->since_ms = ph_now_ms();
     pool->open_jobs++;
     pthread_mutex_lock(&pool->lock);
+    append(&pool->queued, job);
     if (!pool->threads)
         add_threads_locked(pool, 1);
-    if (!pool->threads && job->impatient)
-        finish_locked(pool, job);
-    else
-        append(&pool->queued, job);
     pthread_cond_signal(&pool->work);
     if (!pool->late.link)
         ph_alarm_set(pool->loop, &pool->late, job->since_ms + PH_BLOCKING_SLOW_MS);

@@ -28,8 +28,6 @@ struct ph_blocking_job {
     void (*run)(struct ph_blocking_job *);  /* on a thread of the pool */
     void (*done)(struct ph_blocking_job *); /* on the loop's thread; may free the job */
     void (*lost)(struct ph_blocking_job *); /* instead of `done`, on any thread: frees the job */
-    /* If the pool has no thread and gets none, `done` is called without `run`. Other jobs wait. */
-    bool impatient;
     uint64_t since_ms;
 };
 

@@ -122,21 +122,6 @@ static void node_without_threads_is_refused(void **state)
     assert_non_null(strstr(error.text, "TasksMax="));
 }
 
-/* It would wait for a thread in silence. */
-static void start_without_threads_fails_with_the_cure(void **state)
-{
-    (void)state;
-    struct embedded one = embed("n1", NULL);
-    struct ph_error error = {0};
-    size_t usual = refuse_threads();
-    int rc = ph_shell_run(one.shell, "start p -- sleep 1000", NULL, &error);
-    allow_threads(usual);
-    assert_int_equal(rc, PH_EFAILED);
-    assert_non_null(strstr(error.text, "TasksMax="));
-    run(one.shell, "start p -- sleep 1000", NULL);
-    end(&one);
-}
-
 static bool see_instance(void *seen, const struct ph_instance_item *instance)
 {
     SEE(seen, "%s %s%s%s;", instance->node, ph_state_name(instance->state),
@@ -403,7 +388,6 @@ int main(void)
         cmocka_unit_test(dispatch_to_an_empty_name_is_refused),
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(listen_without_threads_is_refused),
-        cmocka_unit_test(start_without_threads_fails_with_the_cure),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
         cmocka_unit_test(fenced_node_says_why_nothing_starts),

@@ -103,24 +103,22 @@ static void finish_waits_for_all(void **state)
     ph_loop_fini(&loop);
 }
 
-/* A log is written late rather than never, but a start tells its caller at once. */
-static void without_a_thread_only_patient_jobs_wait(void **state)
+/* A restart that failed instead would count against max_restarts, and give its service up. */
+static void job_waits_for_a_thread(void **state)
 {
     struct ph_loop loop;
     struct ph_blocking *pool;
-    struct task patient = {.job = {.run = run, .done = done, .lost = lost}}, impatient = patient;
+    struct task task = {.job = {.run = run, .done = done, .lost = lost}};
     (void)state;
-    impatient.job.impatient = true;
     assert_int_equal(ph_loop_init(&loop), 0);
     assert_int_equal(ph_blocking_create(&loop, &pool), 0);
     size_t usual = refuse_threads();
-    ph_blocking_begin(pool, &patient.job);
-    ph_blocking_begin(pool, &impatient.job);
-    ph_blocking_finish(pool, 0);
+    ph_blocking_begin(pool, &task.job);
+    bool finished = ph_blocking_finish(pool, 0);
     allow_threads(usual);
-    assert_true(impatient.done && !impatient.ran && !patient.done);
+    assert_false(finished);
     assert_true(ph_blocking_finish(pool, LONG_MS));
-    assert_true(patient.ran && patient.done && !impatient.ran);
+    assert_true(task.ran && task.done);
     ph_blocking_close(pool);
     ph_loop_fini(&loop);
 }
@@ -130,7 +128,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(jobs_that_hang_hold_up_no_other),
         cmocka_unit_test(finish_waits_for_all),
-        cmocka_unit_test(without_a_thread_only_patient_jobs_wait),
+        cmocka_unit_test(job_waits_for_a_thread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

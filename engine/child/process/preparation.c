@@ -1,11 +1,9 @@
 #include "engine/child/process/preparation.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/base/thread.h"
 #include "engine/child/keeper/keeper_client.h"
 #include "engine/child/keeper/program.h"
 
@@ -17,7 +15,6 @@ struct ph_preparation {
     struct ph_spec *spec;
     struct ph_environ node; /* only PATH */
     struct ph_prepared result;
-    bool ran;
     int rc;
     struct ph_exit failure;
 };
@@ -75,7 +72,6 @@ static int find_program(struct ph_preparation *preparation)
 static void run(struct ph_blocking_job *job)
 {
     struct ph_preparation *preparation = ph_container_of(job, struct ph_preparation, job);
-    preparation->ran = true;
     preparation->rc = read_environ(preparation);
     if (preparation->rc == 0)
         preparation->rc = find_program(preparation);
@@ -87,11 +83,6 @@ static void run(struct ph_blocking_job *job)
 static void done(struct ph_blocking_job *job)
 {
     struct ph_preparation *preparation = ph_container_of(job, struct ph_preparation, job);
-    if (!preparation->ran) { /* then there is no room for a process either */
-        preparation->rc = -EAGAIN;
-        ph_exec_failure(&preparation->failure, EAGAIN,
-                        "the node can start no thread for it: " PH_THREADS_CURE);
-    }
     if (preparation->tell)
         preparation->tell(preparation->owner, &preparation->result,
                           preparation->rc < 0 ? &preparation->failure : NULL);
@@ -102,8 +93,7 @@ struct ph_preparation *ph_prepare(struct ph_blocking *threads, struct ph_spec *s
                                   const struct ph_environ *node, ph_prepared_fn tell, void *owner)
 {
     struct ph_preparation *preparation = ph_alloc(sizeof *preparation);
-    preparation->job =
-        (struct ph_blocking_job){.run = run, .done = done, .lost = lost, .impatient = true};
+    preparation->job = (struct ph_blocking_job){.run = run, .done = done, .lost = lost};
     preparation->tell = tell;
     preparation->owner = owner;
     preparation->spec = ph_spec_get(spec);
