@@ -65,7 +65,7 @@ is_within()
 }
 
 rule "a running node takes at most 400 bytes for a child"
-node n1
+node n1 --workers 2 # the memory of each further worker would count as that of the children
 at n1 -e 'start warm-[1..100] module=counter' -e 'stop all' >/dev/null
 before=$(rss_kib "${node_pid[n1]}")
 exits 0 at n1 -o json -e "start w-[1..$n] module=counter"
