@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <microhttpd.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
@@ -63,8 +64,15 @@ static enum MHD_Result on_accept(void *arg, const struct sockaddr *address, sock
     return ph_fds_have_room(PH_FDS_CLIENTS) ? MHD_YES : MHD_NO;
 }
 
+static ino_t inode_of(int fd)
+{
+    struct stat file;
+    return fstat(fd, &file) == 0 ? file.st_ino : 0;
+}
+
 static int start_daemon(struct ph_metrics_server *server)
 {
+    ino_t inode = inode_of(server->socket.fd);
     sigset_t before;
     ph_thread_block_signals(&before);
     server->daemon = MHD_start_daemon(
@@ -75,7 +83,11 @@ static int start_daemon(struct ph_metrics_server *server)
     ph_thread_restore_signals(&before);
     if (server->daemon)
         return 0;
-    /* libmicrohttpd does not say why. It needs a descriptor and a thread. */
+    /* libmicrohttpd closes the socket on some of its failures, and does not say which it was. */
+    if (inode_of(server->socket.fd) != inode) {
+        ph_free(server->socket.endpoint);
+        server->socket = (struct ph_listen){.fd = -1};
+    }
     if (!ph_fds_have_room(PH_FDS_ALL))
         return -EMFILE;
     return ph_threads_try(1) ? -EAGAIN : PH_EFAILED;

@@ -122,6 +122,21 @@ static void node_without_threads_is_refused(void **state)
     assert_non_null(strstr(error.text, "TasksMax="));
 }
 
+/* The advice is not another port, and a later attempt works. */
+static void metrics_without_threads_are_refused(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    struct ph_error error = {0};
+    size_t usual = refuse_threads();
+    int rc = ph_node_metrics(one.node, NULL, &error);
+    allow_threads(usual);
+    assert_true(rc < 0);
+    assert_non_null(strstr(error.text, "TasksMax="));
+    assert_int_equal(ph_node_metrics(one.node, NULL, NULL), 0);
+    end(&one);
+}
+
 static bool see_instance(void *seen, const struct ph_instance_item *instance)
 {
     SEE(seen, "%s %s%s%s;", instance->node, ph_state_name(instance->state),
@@ -388,6 +403,7 @@ int main(void)
         cmocka_unit_test(dispatch_to_an_empty_name_is_refused),
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(listen_without_threads_is_refused),
+        cmocka_unit_test(metrics_without_threads_are_refused),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
         cmocka_unit_test(fenced_node_says_why_nothing_starts),
