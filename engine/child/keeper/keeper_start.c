@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
+#include "engine/base/error.h"
 #include "engine/child/keeper/keeper_client.h"
 
 enum { LAST_WAIT_MS = 5000 };
@@ -130,8 +131,8 @@ int ph_keeper_launch(struct ph_keeper_client *client, int *fd, struct ph_exit *f
 {
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
-        return ph_exec_failure(failure, errno, "cannot start prochub-keeper: no socket pair: %s",
-                               strerror(errno));
+        return ph_exec_failure(failure, errno, "cannot start prochub-keeper: no socket pair: %s%s",
+                               strerror(errno), ph_limit_cure(-errno));
     raise_fd_limit();
     /* If the keeper dies, its children become children of this process instead of init. */
     prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -139,6 +140,9 @@ int ph_keeper_launch(struct ph_keeper_client *client, int *fd, struct ph_exit *f
     close(pair[1]);
     if (error) {
         close(pair[0]);
+        if (*ph_limit_cure(-error))
+            return ph_exec_failure(failure, error, "cannot start prochub-keeper: %s%s",
+                                   strerror(error), ph_limit_cure(-error));
         return ph_exec_failure(failure, error, "cannot start prochub-keeper: tried '%.120s'%s: %s",
                                client->started, *client->path ? "" : " and PATH", strerror(error));
     }
