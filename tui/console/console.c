@@ -395,7 +395,8 @@ static bool wants_plain(const struct ph_console_options *options)
     return options->plain || (accessible && ph_parse_yes(accessible, &yes) && yes);
 }
 
-enum { FDS_NEEDED = 4 }; /* signals, events, and its duplicates for runner and source */
+/* For signals, events, the terminal, and a duplicate and a connection for each thread. */
+enum { FDS_NEEDED = 16 };
 
 static int open_signals(sigset_t *before)
 {

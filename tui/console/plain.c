@@ -11,6 +11,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/waiter.h"
+#include "tui/console/connection.h"
 #include "tui/console/consent.h"
 #include "tui/view/alerts.h"
 
@@ -23,7 +24,9 @@ struct plain {
     uint64_t polled_ms;
     struct ph_wants wants;
     struct ph_alerts said; /* the alerts as they were announced */
-    bool lost;             /* it was announced that the node does not answer */
+    bool lost;             /* it was announced that no status comes … */
+    const char *trouble;   /* … for this reason */
+    bool has_threads;      /* the source */
     const struct ph_console_options *options;
     void *arg; /* for options->own_children */
     struct ph_text line, output;
@@ -81,8 +84,10 @@ static void announce(struct plain *plain)
     ph_source_ask(plain->source, &plain->wants, lost ? 0 : due);
     if (plain->running || plain->ended || plain->question.length || ph_source_busy(plain->source))
         return;
+    if (lost && !plain->lost)
+        plain->trouble = plain->has_threads ? "the node does not answer" : PH_CONSOLE_NO_THREAD;
     if (lost != plain->lost)
-        ph_text_printf(&news, "\n%s: the node does not answer", lost ? "alert" : "over");
+        ph_text_printf(&news, "\n%s: %s", lost ? "alert" : "over", plain->trouble);
     put_new(&plain->said, &alerts, true, &news);
     put_new(&alerts, &plain->said, false, &news);
     plain->said = alerts;
@@ -219,8 +224,8 @@ int ph_plain_run(struct ph_runner *runner, struct ph_source **source, int event_
             {.fd = event_fd, .events = POLLIN},
             {.fd = plain.running ? -1 : STDIN_FILENO, .events = POLLIN},
         };
-        bool has_threads = ph_source_start(plain.source);
-        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) || !has_threads ? POLL_MS : -1) < 0)
+        plain.has_threads = ph_source_start(plain.source);
+        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) || !plain.has_threads ? POLL_MS : -1) < 0)
             continue;
         if (fds[0].revents)
             on_signal(&plain, signal_fd);

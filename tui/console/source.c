@@ -390,6 +390,8 @@ bool ph_source_busy(struct ph_source *source)
 {
     uint64_t now = ph_now_ms();
     bool busy = false;
+    if (!source->fetch.has_thread)
+        return false;
     pthread_mutex_lock(&source->lock);
     for (enum ph_slot i = 0; i < PH_SLOTS; i++) {
         const struct slot *slot = &source->slots[i];
