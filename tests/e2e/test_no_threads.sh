@@ -2,9 +2,13 @@
 # A program that can start no thread at all. Sanitizers do not run under these limits.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
-starved=(prlimit --nproc=1 "$PROCHUB")
-# That does not bind root. A thread's stack is as large as RLIMIT_STACK, which then does not fit.
-[ $EUID != 0 ] || starved=(prlimit --stack=$((4 << 30)) --as=$((2 << 30)) "$PROCHUB")
+starved=(prlimit --nproc=1: "$PROCHUB")
+relief=--nproc=$(ulimit -u):
+if [ $EUID = 0 ]; then
+    # That does not bind root. A thread's stack is as large as RLIMIT_STACK, which then does not fit.
+    starved=(prlimit --stack=$((512 << 20)) --as=$((512 << 20)): "$PROCHUB")
+    relief=--as=unlimited:
+fi
 
 # A node says what it lacks.
 expect_code 1 "${starved[@]}" -e count
@@ -22,17 +26,33 @@ kill -TERM "$LAST"
 eventually is_gone "$LAST"
 expect_code 143 wait "$LAST"
 
-# said_by_console TEXT COMMAND...: runs it on a terminal until that text appears.
-said_by_console()
+# open_console COMMAND...: runs it on a terminal.
+open_console()
 {
     TERM=xterm background console python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
-        sh -c 'echo $$ >"$HOME/console.pid"; stty rows 24 cols 120; exec "$@"' sh "${@:2}"
+        sh -c 'echo $$ >"$HOME/console.pid"; stty rows 24 cols 120; exec "$@"' sh "$@"
+}
+
+shows()
+{
     eventually grep -aq -- "$1" "$DIR/console.out"
-    is_gone "$LAST" || kill -TERM "$(<"$DIR/console.pid")" 2>/dev/null
+}
+
+# recovers SHOWN_BEFORE SHOWN_AFTER [OPTION]
+recovers()
+{
+    open_console "${starved[@]}" attach "${@:3}"
+    shows "$1"
+    prlimit --pid "$(<"$DIR/console.pid")" "$relief"
+    shows "$2"
+    kill -TERM "$(<"$DIR/console.pid")"
     eventually is_gone "$LAST"
 }
 
-# A console says what it lacks, too.
-said_by_console TasksMax= "${starved[@]}" attach
-said_by_console 'alert: .*TasksMax=' "${starved[@]}" attach --plain
-said_by_console 'ulimit -n' prlimit --nofile=12 "$PROCHUB" attach
+# A console says what it lacks, too, and goes on when it gets threads.
+recovers TasksMax= LIVE
+recovers 'alert: .*TasksMax=' 'over: .*TasksMax=' --plain
+
+open_console prlimit --nofile=12 "$PROCHUB" attach
+shows 'ulimit -n'
+eventually is_gone "$LAST"

@@ -26,7 +26,6 @@ struct plain {
     struct ph_alerts said; /* the alerts as they were announced */
     bool lost;             /* it was announced that no status comes … */
     const char *trouble;   /* … for this reason */
-    bool has_threads;      /* the source */
     const struct ph_console_options *options;
     void *arg; /* for options->own_children */
     struct ph_text line, output;
@@ -64,6 +63,12 @@ static bool polls(const struct plain *plain)
     return ph_model_flag(&plain->model, "replicated");
 }
 
+static const char *trouble_of(const struct ph_model *model)
+{
+    bool own = strcmp(ph_text_str(&model->problem), PH_CONSOLE_NO_THREAD) == 0;
+    return own ? PH_CONSOLE_NO_THREAD : "the node does not answer";
+}
+
 static void announce(struct plain *plain)
 {
     struct ph_alerts alerts;
@@ -85,7 +90,7 @@ static void announce(struct plain *plain)
     if (plain->running || plain->ended || plain->question.length || ph_source_busy(plain->source))
         return;
     if (lost && !plain->lost)
-        plain->trouble = plain->has_threads ? "the node does not answer" : PH_CONSOLE_NO_THREAD;
+        plain->trouble = trouble_of(&plain->model);
     if (lost != plain->lost)
         ph_text_printf(&news, "\n%s: %s", lost ? "alert" : "over", plain->trouble);
     put_new(&plain->said, &alerts, true, &news);
@@ -224,8 +229,8 @@ int ph_plain_run(struct ph_runner *runner, struct ph_source **source, int event_
             {.fd = event_fd, .events = POLLIN},
             {.fd = plain.running ? -1 : STDIN_FILENO, .events = POLLIN},
         };
-        plain.has_threads = ph_source_start(plain.source);
-        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) || !plain.has_threads ? POLL_MS : -1) < 0)
+        bool has_threads = ph_source_start(plain.source);
+        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) || !has_threads ? POLL_MS : -1) < 0)
             continue;
         if (fds[0].revents)
             on_signal(&plain, signal_fd);
