@@ -70,6 +70,7 @@ at n1 -e 'start warm-[1..100] module=counter' -e 'stop all' >/dev/null
 before=$(rss_kib "${node_pid[n1]}")
 exits 0 at n1 -o json -e "start w-[1..$n] module=counter"
 json "v[0]['changed'] == $n"
+! is_plain || at_most "$(bytes_per_child)" 440 bytes "a counter child right after its start"
 settles 400 "counters with their state"
 first=$(bytes_per_child)
 
