@@ -728,7 +728,7 @@ static void fini(struct ph_program *program)
 
 /* A node has to end in order. A client goes on without the thread, since it may be about to stop
  * the child that has used the threads up. */
-static int take_signals(struct ph_program *program)
+static int start_signals(struct ph_program *program)
 {
     struct ph_error error;
     int rc = ph_signals_start(&program->signals, on_signal, program);
@@ -746,7 +746,7 @@ int ph_program_main(struct ph_options *options)
         open_log(&program);
     else
         warn_of_options(&program);
-    int code = take_signals(&program);
+    int code = start_signals(&program);
     if (code == 0)
         code = read_scripts(&program);
     if (code == 0 && options->mode != PH_MODE_ATTACH)
