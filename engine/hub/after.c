@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/hub/awaited.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
@@ -16,12 +16,6 @@ enum {
     NAMES_A_STEP = 1000, /* the same for their dependencies */
     FEW = 100,           /* so many children are checked at any change */
     LOOKS_A_MS = 10,     /* the rounds check no more on average */
-    BUCKETS = 4096,
-};
-
-struct ph_after_bucket {
-    struct cds_list_head children;
-    uint64_t hash; /* of the id that they wait for; 0: there are several */
 };
 
 const char *ph_after_next(const char **rest, size_t *length)
@@ -158,7 +152,8 @@ void ph_after_init(struct ph_after *after)
 
 void ph_after_fini(struct ph_after *after)
 {
-    ph_free(after->buckets);
+    ph_awaited_destroy(after->awaited);
+    after->awaited = NULL;
     after->waiting = 0;
 }
 
@@ -182,16 +177,11 @@ static const struct ph_spec *next_spec_of(const struct ph_supervision *supervisi
 }
 
 /* The list of those that wait for this id. */
-static struct cds_list_head *open_bucket(struct ph_after *after, uint64_t hash)
+static struct cds_list_head *list_of(struct ph_hub *hub, const char *id, size_t length)
 {
-    if (!after->buckets) {
-        after->buckets = ph_alloc(BUCKETS * sizeof *after->buckets);
-        for (size_t i = 0; i < BUCKETS; i++)
-            CDS_INIT_LIST_HEAD(&after->buckets[i].children);
-    }
-    struct ph_after_bucket *bucket = &after->buckets[hash % BUCKETS];
-    bucket->hash = cds_list_empty(&bucket->children) || bucket->hash == hash ? hash : 0;
-    return &bucket->children;
+    if (!hub->after.awaited)
+        hub->after.awaited = ph_awaited_create(ph_registry_table(hub->registry)->secret);
+    return ph_awaited_open(hub->after.awaited, id, length);
 }
 
 /* A child cannot start before its first obstacle is gone, so it is enough to watch that one. */
@@ -201,7 +191,7 @@ static struct cds_list_head *list_for(struct ph_hub *hub, const struct ph_superv
     size_t length;
     while (hub->after.waiting >= FEW && (name = ph_after_next(&rest, &length)))
         if (obstacle(hub, name, length))
-            return open_bucket(&hub->after, ph_name_hash(name, length));
+            return list_of(hub, name, length);
     return &hub->after.any;
 }
 
@@ -235,15 +225,14 @@ static void make_due(struct ph_after *after, struct cds_list_head *list)
 static void make_all_due(struct ph_after *after)
 {
     make_due(after, &after->any);
-    for (size_t i = 0; after->buckets && i < BUCKETS; i++)
-        make_due(after, &after->buckets[i].children);
+    if (after->awaited)
+        ph_awaited_begin_round(after->awaited);
 }
 
-static void make_bucket_due(struct ph_after *after, uint64_t hash)
+static bool has_due(struct ph_after *after)
 {
-    struct ph_after_bucket *bucket = &after->buckets[hash % BUCKETS];
-    if (bucket->hash == hash || !bucket->hash)
-        make_due(after, &bucket->children);
+    return !cds_list_empty(&after->due) ||
+           (after->awaited && ph_awaited_is_in_round(after->awaited));
 }
 
 void ph_after_changed(struct ph_hub *hub, const char *id, size_t length)
@@ -254,9 +243,9 @@ void ph_after_changed(struct ph_hub *hub, const char *id, size_t length)
     make_due(after, &after->any);
     if (!id)
         make_all_due(after);
-    else if (after->buckets)
-        make_bucket_due(after, ph_name_hash(id, length));
-    if (after->soon || cds_list_empty(&after->due))
+    else if (after->awaited)
+        ph_awaited_take(after->awaited, id, length, &after->due);
+    if (after->soon || !has_due(after))
         return;
     after->soon = true;
     arm(hub, hub->now_ms + (after->waiting > FEW ? 1 : SOON_MS));
@@ -295,6 +284,20 @@ static size_t look_at(struct ph_hub *hub, struct ph_supervision *supervision)
     return names;
 }
 
+static void look_at_some(struct ph_hub *hub)
+{
+    struct ph_after *after = &hub->after;
+    size_t names = 0;
+    for (unsigned left = ph_hub_slice(hub, LOOKS_A_STEP);
+         left && names < NAMES_A_STEP && has_due(after); left--) {
+        if (cds_list_empty(&after->due))
+            ph_awaited_take_next(after->awaited, &after->due);
+        if (!cds_list_empty(&after->due))
+            names +=
+                look_at(hub, cds_list_first_entry(&after->due, struct ph_supervision, after_link));
+    }
+}
+
 static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_after *after = &hub->after;
@@ -304,13 +307,15 @@ static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
         after->round_ms = PH_NEVER;
     }
     after->soon = true; /* so that changes during this step do not set the timer */
-    unsigned left = ph_hub_slice(hub, LOOKS_A_STEP);
-    for (size_t names = 0; left && names < NAMES_A_STEP && !cds_list_empty(&after->due); left--)
-        names += look_at(hub, cds_list_first_entry(&after->due, struct ph_supervision, after_link));
-    after->soon = !cds_list_empty(&after->due);
-    /* Without buckets each change causes a round. */
-    if (!after->soon && (after->round_ms == PH_NEVER || !after->buckets))
+    look_at_some(hub);
+    after->soon = has_due(after);
+    if (after->awaited && ph_awaited_is_empty(after->awaited)) {
+        ph_awaited_destroy(after->awaited);
+        after->awaited = NULL;
+    }
+    /* Without such lists each change causes a round. */
+    if (!after->soon && (after->round_ms == PH_NEVER || !after->awaited))
         plan_round(hub);
-    if (after->waiting)
+    if (after->waiting || after->awaited)
         arm(hub, after->soon ? hub->now_ms + 1 : after->round_ms);
 }

@@ -35,9 +35,9 @@ enum { PH_FAILED_JOBS = 100 };
 
 struct ph_after {
     /* A child that waits is in one of these lists: */
-    struct cds_list_head due;        /* to be checked now */
-    struct cds_list_head any;        /* at any change */
-    struct ph_after_bucket *buckets; /* at a change of one id, by its hash; NULL: not needed yet */
+    struct cds_list_head due;   /* to be checked now */
+    struct cds_list_head any;   /* at any change */
+    struct ph_awaited *awaited; /* at a change of one id; NULL: none */
     uint32_t waiting;
     uint64_t round_ms;         /* time of the next round over all of them; PH_NEVER: one goes on */
     struct ph_hub_timer timer; /* for the next check */

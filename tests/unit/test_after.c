@@ -223,6 +223,52 @@ static void other_changes_check_no_waiting_child(void **state)
     assert_int_equal(fake->hub.after.waiting, 0);
 }
 
+static void wait_each_for_another(struct fake_hub *fake, unsigned count)
+{
+    char id[32], spec[32];
+    snprintf(id, sizeof id, "db-[1..%u]", count);
+    fake_start(fake, id, "");
+    for (unsigned i = 1; i <= count; i++) {
+        snprintf(id, sizeof id, "app-%u", i);
+        snprintf(spec, sizeof spec, "after=db-%u,cache", i);
+        fake_start(fake, id, spec);
+    }
+}
+
+/* That also holds if thousands of different ids are waited for. */
+static void other_changes_check_none_that_waits_for_another(void **state)
+{
+    struct fake_hub *fake = *state;
+    wait_each_for_another(fake, 3000);
+    fake_advance(fake, 1500);
+    for (unsigned i = 0; i < 100; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "other-%u", i);
+        run_child(fake, id, "");
+        assert_true(cds_list_empty(&fake->hub.after.due));
+    }
+    fake_up(fake, "db-2999");
+    fake_advance(fake, 30);
+    assert_state(fake, "app-2999", PH_STATE_STARTING);
+    assert_int_equal(fake->hub.after.waiting, 2999);
+}
+
+/* A round reaches the list of each id, and frees those whose children have been stopped. */
+static void round_passes_all_awaited_ids(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_start(fake, "cache", "");
+    wait_each_for_another(fake, 2000);
+    fake_up(fake, "cache");
+    fake_advance(fake, 1100);
+    assert_waits(fake, "app-1000", "waits for db-1000");
+    assert_waits(fake, "app-2000", "waits for db-2000");
+    assert_int_equal(fake_code(fake_stop(fake, "app-[1..2000]")), 0);
+    assert_non_null(fake->hub.after.awaited);
+    fake_advance(fake, 1100);
+    assert_null(fake->hub.after.awaited);
+}
+
 /* The rounds go on while other children change all the time. */
 static void reasons_of_many_follow_in_a_round(void **state)
 {
@@ -454,6 +500,8 @@ int main(void)
         AFTER_TEST(requests_reach_one_that_waits),
         AFTER_TEST(many_wait_for_one),
         AFTER_TEST(other_changes_check_no_waiting_child),
+        AFTER_TEST(other_changes_check_none_that_waits_for_another),
+        AFTER_TEST(round_passes_all_awaited_ids),
         AFTER_TEST(reasons_of_many_follow_in_a_round),
         AFTER_TEST(forgotten_job_frees_many_at_once),
         AFTER_TEST(long_lists_are_checked_in_slices),
