@@ -146,6 +146,7 @@ struct ph_event {
         } journal;
         struct ph_machine_load load;
         ph_inspect_fn inspect;
+        uint64_t first_arrival; /* list_held */
     };
 };
 
@@ -153,6 +154,12 @@ struct ph_event {
 struct ph_event *ph_event_create(enum ph_event_type type);
 /* The same for a custom event. A name that is too long is cut. */
 struct ph_event *ph_event_create_dispatch(const char *name);
+
+static inline bool ph_event_only_reads(const struct ph_event *event)
+{
+    return event->type == PH_EVENT_INSPECT || event->type == PH_EVENT_JUDGE ||
+           event->type == PH_EVENT_LIST_HELD;
+}
 
 /* Frees an event and what it owns. An op that is still in it fails with PH_ESTOPPING. */
 void ph_event_destroy(struct ph_event *);

@@ -57,7 +57,8 @@
     X(PH_EVENT_FORGET, "forget", PH_PRIORITY_LOCKED)                 \
     X(PH_EVENT_CHILD_SNAPSHOT, "child_snapshot", PH_PRIORITY_SYSTEM) \
     X(PH_EVENT_LOAD, "load", PH_PRIORITY_SYSTEM)                     \
-    X(PH_EVENT_CHILD_CONSENTS, "child_consents", PH_PRIORITY_SYSTEM)
+    X(PH_EVENT_CHILD_CONSENTS, "child_consents", PH_PRIORITY_SYSTEM) \
+    X(PH_EVENT_LIST_HELD, "list_held", PH_PRIORITY_SYSTEM)
 
 enum ph_event_type {
 #define PH_EVENT_ENUM(name, text, priority) name,

@@ -51,6 +51,8 @@ static struct ph_gated *take(struct ph_gate *gate, struct ph_gated **link)
         gate->held_last = link;
     if (gate->cursor == &event->next)
         gate->cursor = link;
+    if (gate->sought == event)
+        gate->sought = NULL;
     event->next = NULL;
     gate->held_count--;
     return event;
@@ -95,6 +97,15 @@ struct ph_gated *ph_gate_next(struct ph_gate *gate)
             return take(gate, gate->cursor);
     }
     return NULL;
+}
+
+const struct ph_gated *ph_gate_seek(struct ph_gate *gate, uint64_t arrival)
+{
+    if (!gate->sought || gate->sought->arrival > arrival)
+        gate->sought = gate->held_first;
+    while (gate->sought && gate->sought->arrival < arrival)
+        gate->sought = gate->sought->next;
+    return gate->sought;
 }
 
 struct ph_gated *ph_gate_take_all(struct ph_gate *gate)

@@ -64,6 +64,7 @@ struct ph_gate {
     uint64_t next_token, next_arrival;
     struct ph_gated *held_first, **held_last; /* events in the order of their arrival */
     struct ph_gated **cursor; /* where ph_gate_next continues; all before it are below the level */
+    struct ph_gated *sought;  /* the last result of ph_gate_seek while it is held, or NULL */
     uint32_t held_count;
     uint64_t held_total, discarded, refused, expired;
     uint64_t refused_in_a_row; /* since an event was last held */
@@ -98,6 +99,10 @@ static inline bool ph_gate_try_pass(struct ph_gate *gate, struct ph_gated *event
     event->arrival = gate->next_arrival++;
     return true;
 }
+
+/* The oldest held event whose `arrival` is at least that, or NULL. It stays in the gate. Calls with
+ * rising numbers go on where the last one ended. */
+const struct ph_gated *ph_gate_seek(struct ph_gate *, uint64_t arrival);
 
 /* Removes and returns any held event, whatever its priority, or NULL. For the end of the hub. */
 struct ph_gated *ph_gate_take_all(struct ph_gate *);

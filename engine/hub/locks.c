@@ -1,9 +1,10 @@
 /* The requests `lock` and `unlock`, and the expiry of locks: they change the gate, and tell
- * operators and hooks what has changed. */
+ * operators and hooks what has changed. And the list of what the gate holds. */
 #include "engine/hub/locks.h"
 
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 
@@ -125,4 +126,27 @@ uint32_t ph_hub_count_held(const struct ph_hub *hub, bool custom)
         count += type != PH_EVENT_VIEW && (custom || type != PH_EVENT_DISPATCH);
     }
     return count;
+}
+
+static void fill_row(struct ph_held_row *row, const struct ph_gated *held, uint64_t now_ms)
+{
+    const struct ph_event *event = ph_container_of(held, struct ph_event, gated);
+    const char *name =
+        event->type == PH_EVENT_DISPATCH ? event->dispatch.name : ph_event_name(event->type);
+    row->arrival = held->arrival;
+    row->age_ms = now_ms - held->since_ms;
+    row->priority = held->priority;
+    memcpy(row->name, name, strnlen(name, PH_NAME_MAX));
+}
+
+void ph_hub_on_list_held(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_held_page *page = ph_alloc(sizeof *page);
+    page->next_arrival = hub->gate.next_arrival;
+    for (const struct ph_gated *held = ph_gate_seek(&hub->gate, event->first_arrival);
+         held && page->count < PH_COUNT_OF(page->rows); held = held->next)
+        fill_row(&page->rows[page->count++], held, hub->now_ms);
+    ph_op_set_reply(event->op, page, sizeof *page);
+    ph_free(page);
+    ph_hub_answer(hub, event, 0, NULL);
 }

@@ -543,6 +543,13 @@ int ph_hub_unlock_own(struct ph_hub *hub, const char *name, uint64_t taken_ms, s
     return post(hub, event, op);
 }
 
+int ph_hub_list_held(struct ph_hub *hub, uint64_t arrival, struct ph_op **op)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_LIST_HELD);
+    event->first_arrival = arrival;
+    return post(hub, event, op);
+}
+
 int ph_unlock(struct ph_hub *hub, const char *name, struct ph_op **op)
 {
     return ph_hub_unlock_own(hub, name, 0, op);

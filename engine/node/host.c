@@ -518,7 +518,7 @@ static bool run_host(struct ph_actor *actor)
             done += submit_light(host, &clock);
             changed = true;
         } else if ((event = ph_host_next_event(host))) {
-            changed |= event->type != PH_EVENT_INSPECT && event->type != PH_EVENT_JUDGE;
+            changed |= !ph_event_only_reads(event);
             done += timed_submit(host, event, &clock);
         } else if (done < PH_HUB_BATCH && ph_hub_has_work(&host->hub, clock.now_ns / 1000000)) {
             /* What follows from the events shares their snapshot and their packet. */

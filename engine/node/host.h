@@ -158,6 +158,10 @@ PH_MUST_CHECK int ph_hub_unlock_own(struct ph_hub *, const char *name, uint64_t 
 /* Calls `fn` in a step of the hub. The op's reply is what `fn` has written. */
 PH_MUST_CHECK int ph_hub_inspect(struct ph_hub *, ph_inspect_fn fn, struct ph_op **op);
 
+/* Lists the events that the gate holds, from that `arrival` on. The op's reply is a struct
+ * ph_held_page (engine/hub/locks.h). */
+PH_MUST_CHECK int ph_hub_list_held(struct ph_hub *, uint64_t arrival, struct ph_op **op);
+
 /* Tells what a line of a configuration would change, and changes nothing. The op's reply is that of
  * ph_hub_on_judge. Ids are moved, at most PH_JOB_SLICE, because they are looked at in one step. */
 PH_MUST_CHECK int ph_hub_judge(struct ph_hub *, struct ph_ids *, struct ph_spec *line,

@@ -400,6 +400,7 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_WORK_DONE] = on_work_done,
     [PH_EVENT_INSPECT] = on_inspect,
     [PH_EVENT_JUDGE] = ph_hub_on_judge,
+    [PH_EVENT_LIST_HELD] = ph_hub_on_list_held,
     [PH_EVENT_OUTDATED] = ph_cluster_on_outdated,
     [PH_EVENT_RELEASED] = ph_cluster_on_released,
     [PH_EVENT_TICK] = on_tick,

@@ -9,6 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "engine/hub/locks.h"
 #include "engine/node/host.h"
 
 enum { GATE_TIMEOUT_MS = 30000 };
@@ -144,17 +145,37 @@ int ph_command_locks(struct ph_session *session, const struct ph_args *args)
     return ph_session_table(session, "lock", columns, PH_COUNT_OF(columns), inspect_locks);
 }
 
-static void inspect_queue(const struct ph_hub *hub, struct ph_text *out)
+/* The part of the list that is still to be read. It ends with what had arrived at its beginning. */
+struct arrivals {
+    uint64_t from, until;
+};
+
+static void put_page(const struct ph_held_page *page, struct arrivals *left, struct ph_text *out)
 {
-    for (const struct ph_gated *held = hub->gate.held_first; held; held = held->next) {
-        const struct ph_event *event = ph_container_of(held, struct ph_event, gated);
-        ph_field_uint(out, held->arrival);
-        ph_field_put(out, event->type == PH_EVENT_DISPATCH ? event->dispatch.name
-                                                           : ph_event_name(event->type));
-        ph_field_uint(out, held->priority);
-        ph_field_uint(out, hub->now_ms - held->since_ms);
+    left->until = page->next_arrival < left->until ? page->next_arrival : left->until;
+    for (size_t i = 0; i < page->count && page->rows[i].arrival < left->until; i++) {
+        ph_field_uint(out, page->rows[i].arrival);
+        ph_field_put(out, page->rows[i].name);
+        ph_field_uint(out, page->rows[i].priority);
+        ph_field_uint(out, page->rows[i].age_ms);
         ph_field_row(out);
     }
+    bool full = page->count == PH_COUNT_OF(page->rows);
+    left->from = full ? page->rows[page->count - 1].arrival + 1 : left->until;
+}
+
+static int read_page(struct ph_session *session, struct ph_hub *hub, struct arrivals *left,
+                     struct ph_text *out)
+{
+    struct ph_op *op;
+    int rc = ph_hub_list_held(hub, left->from, &op);
+    if (rc < 0)
+        return ph_session_refuse(session, NULL, rc, NULL);
+    rc = ph_session_wait(session, op, GATE_TIMEOUT_MS);
+    if (rc == 0)
+        put_page((const void *)ph_op_result(op)->reply, left, out);
+    ph_op_put(op);
+    return rc;
 }
 
 int ph_command_queue(struct ph_session *session, const struct ph_args *args)
@@ -166,7 +187,15 @@ int ph_command_queue(struct ph_session *session, const struct ph_args *args)
         {.key = "age_ms", .type = PH_COLUMN_DURATION},
     };
     (void)args;
-    return ph_session_table(session, "queued", columns, PH_COUNT_OF(columns), inspect_queue);
+    struct ph_hub *hub;
+    struct ph_text text = PH_TEXT_INIT;
+    int rc = ph_session_hub(session, &hub);
+    for (struct arrivals left = {0, UINT64_MAX}; rc == 0 && left.from < left.until;)
+        rc = read_page(session, hub, &left, &text);
+    if (rc == 0)
+        rc = ph_session_fields(session, "queued", columns, PH_COUNT_OF(columns), &text);
+    ph_text_fini(&text);
+    return rc;
 }
 
 /* ---- dispatch ------------------------------------------------------------------------------- */

@@ -92,8 +92,9 @@ bool ph_field_next(char **cursor, const char **fields, size_t count);
 void ph_field_values(struct ph_rows *, const struct ph_column *, size_t count,
                      const char *const *fields);
 
-/* Prints a list whose columns are the fields of an inspection of the hub in use. NULL: the list is
- * empty. */
+/* Prints a list whose columns are these fields, or those of an inspection (NULL: no rows). */
+PH_MUST_CHECK int ph_session_fields(struct ph_session *, const char *type, const struct ph_column *,
+                                    size_t count, struct ph_text *fields);
 PH_MUST_CHECK int ph_session_table(struct ph_session *, const char *type, const struct ph_column *,
                                    size_t count, ph_inspect_fn fn);
 

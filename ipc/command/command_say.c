@@ -213,26 +213,32 @@ void ph_field_values(struct ph_rows *rows, const struct ph_column *columns, size
         put_value(rows, &columns[i], fields[i]);
 }
 
+int ph_session_fields(struct ph_session *session, const char *type, const struct ph_column *columns,
+                      size_t count, struct ph_text *text)
+{
+    const char *fields[FIELDS_MAX];
+    ph_assert(count <= FIELDS_MAX);
+    struct ph_rows *rows = ph_session_rows(session, type, columns, count, false);
+    char *cursor = text->data;
+    int rc = 0;
+    while (rc == 0 && ph_field_next(&cursor, fields, count)) {
+        ph_field_values(rows, columns, count, fields);
+        rc = ph_rows_end_row(rows);
+    }
+    int finished = ph_rows_finish(rows);
+    return rc < 0 ? rc : finished;
+}
+
 int ph_session_table(struct ph_session *session, const char *type, const struct ph_column *columns,
                      size_t count, ph_inspect_fn fn)
 {
-    const char *fields[FIELDS_MAX];
     struct ph_hub *hub;
     struct ph_text text = PH_TEXT_INIT;
-    ph_assert(count <= FIELDS_MAX);
     int rc = ph_session_hub(session, &hub);
     if (rc == 0 && fn)
         rc = ph_session_inspect(session, hub, fn, &text);
-    if (rc == 0) {
-        struct ph_rows *rows = ph_session_rows(session, type, columns, count, false);
-        char *cursor = text.data;
-        while (rc == 0 && ph_field_next(&cursor, fields, count)) {
-            ph_field_values(rows, columns, count, fields);
-            rc = ph_rows_end_row(rows);
-        }
-        int finished = ph_rows_finish(rows);
-        rc = rc < 0 ? rc : finished;
-    }
+    if (rc == 0)
+        rc = ph_session_fields(session, type, columns, count, &text);
     ph_text_fini(&text);
     return rc;
 }

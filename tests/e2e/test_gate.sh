@@ -35,6 +35,14 @@ expect_code 0 attach 'assert held = 2 and expired = 1'
 expect_code 0 attach 'unlock name=l1' 'wait locked = false' 'assert held = 0'
 expect $'a\nb' sh -c "\"$PROCHUB\" attach -e 'events where type = a or type = b' | cut -f3"
 
+# A long queue is listed whole and in order, in several steps of the hub.
+for n in 1024 1300; do
+    { echo 'lock priority=20' && seq -f 'dispatch e%g' "$n" && echo queue && echo stats; } >"$DIR/long"
+    "$PROCHUB" -o jsonl "$DIR/long" >"$DIR/long.out" || fail "a queue of $n"
+    expect "$(seq -f 'e%g' "$n")" sed -n 's/^{"t":"queued".*"event":"\([^"]*\)".*/\1/p' "$DIR/long.out"
+    has '"list_held":3[,}]' "$DIR/long.out"
+done
+
 # At its deadline a lock opens by itself: in events, in status and for hooks.
 expect_code 0 attach 'lock name=short for=100ms' 'dispatch late' 'wait locked = false timeout=5s'
 expect_code 0 attach 'assert held = 0'

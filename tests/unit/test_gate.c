@@ -565,6 +565,28 @@ static void gate_agrees_with_a_naive_model(void **state)
     free(model);
 }
 
+/* A list is read in parts, between which events may pass, and another reader may begin. */
+static void seek_goes_on_after_a_release(void **state)
+{
+    struct fixture *fixture = *state;
+    struct ph_gate *gate = &fixture->gate;
+    struct ph_gated *events = fixture->events;
+    lock(gate, "low", 5, PH_NEVER);
+    uint64_t high = lock(gate, "high", 10, PH_NEVER);
+    for (unsigned i = 0; i < 6; i++) {
+        events[i].priority = i == 2 || i == 3 ? 7 : 0;
+        assert_int_equal(ph_gate_admit(gate, &events[i], 0), PH_GATE_HELD);
+    }
+    assert_ptr_equal(ph_gate_seek(gate, 4), &events[4]);
+    assert_ptr_equal(ph_gate_seek(gate, 2), &events[2]);
+    assert_true(ph_gate_unlock(gate, high));
+    assert_ptr_equal(ph_gate_next(gate), &events[2]);
+    assert_ptr_equal(ph_gate_next(gate), &events[3]);
+    assert_ptr_equal(ph_gate_seek(gate, 3), &events[4]);
+    assert_null(ph_gate_seek(gate, 6));
+    assert_ptr_equal(ph_gate_seek(gate, 0), &events[0]);
+}
+
 int main(void)
 {
 #define GATE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -584,6 +606,7 @@ int main(void)
         GATE_TEST(held_events_are_bounded),
         GATE_TEST(lock_names_are_unique),
         GATE_TEST(holder_is_the_longest_lock_at_the_level),
+        GATE_TEST(seek_goes_on_after_a_release),
         GATE_TEST(take_all_empties_a_locked_gate),
         cmocka_unit_test(gate_agrees_with_a_naive_model),
     };
