@@ -48,7 +48,10 @@ const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_po
         return NULL;
     if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push.acked < promise.pushed)
         return "this node leaves, and no other has confirmed it: repeat the request on another";
-    if (cluster->journal.persisted >= promise.noted && !(promise.record && cluster->journal.failed))
+    /* An emptied journal writes no more, but the heirs may have confirmed the change. */
+    bool kept = cluster->journal.persisted >= promise.noted ||
+                (cluster->journal.emptied && cluster->push.acked >= promise.pushed);
+    if (kept && !(promise.record && cluster->journal.failed))
         return NULL;
     return "done, but neither on this node's disk nor on another node: see event journal_failed";
 }

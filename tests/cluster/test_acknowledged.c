@@ -243,6 +243,25 @@ static void early_stop_is_pushed_again_in_a_new_session(void **state)
                      ph_directory_find_rcu(fc_hub(c, ASKED)->hub.directory, "p", 1)->clock);
 }
 
+/* The journal is emptied and takes no more changes, but the other member holds them. */
+static void change_during_a_leave_reports_no_failed_disk(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, ASKED), "p", "on=n2"), 1000), 0);
+    fc_settle(c);
+    c->nodes[OTHER]->lingers = true;
+    c->stalled = 1u << ASKED;
+    struct ph_op *leave = fc_leave(c, ASKED);
+    assert_int_equal(fc_wait(c, leave, 1000), WAITS);
+    assert_true(fc_hub(c, ASKED)->hub.cluster->journal.emptied);
+    struct ph_op *op = fake_stop(fc_hub(c, ASKED), "p");
+    fc_run(c, 100);
+    c->stalled = 0;
+    assert_int_equal(fc_wait(c, op, 1000), PH_ESTOPPING);
+    assert_string_equal(ph_op_result(op)->text, "this node has left; the others go on with it");
+    assert_int_equal(fc_wait(c, leave, 1000), 0);
+}
+
 #define ORDER_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -262,6 +281,7 @@ int main(void)
         ORDER_TEST(leave_does_not_wait_for_later_changes),
         ORDER_TEST(wait_for_the_disk_of_an_heir_has_a_limit),
         ORDER_TEST(early_stop_is_pushed_again_in_a_new_session),
+        ORDER_TEST(change_during_a_leave_reports_no_failed_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
