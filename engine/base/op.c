@@ -9,16 +9,17 @@
 
 enum { OUTCOME_SAME, OUTCOME_CHANGED, OUTCOME_SKIPPED }; /* or the negative code of a failure */
 enum { NONE = UINT16_MAX, REASON_MAX = 1024 };
+enum { FAILURES_KEPT = PH_FAILURES_MAX + 16 }; /* beyond those that are listed, only new reasons */
 
 /* The outcome of one child, in front of its id. */
 struct __attribute__((packed)) head {
     int16_t outcome;
     uint16_t slot;    /* in `nodes`, or NONE */
-    uint16_t failure; /* the listed one that has its text, or NONE */
+    uint16_t failure; /* the kept one that has its text, or NONE */
     uint32_t pid;
 };
 
-_Static_assert((int)PH_FAILURES_MAX < NONE && (int)PH_MEMBERS_MAX < NONE, "both fit a head");
+_Static_assert((int)FAILURES_KEPT < NONE && (int)PH_MEMBERS_MAX < NONE, "both fit a head");
 
 struct ph_op *ph_op_create(void)
 {
@@ -91,7 +92,7 @@ void ph_op_describe(struct ph_op *op, const char *verb, const struct ph_ids *ids
 
 size_t ph_op_bytes(const struct ph_op *op)
 {
-    size_t listed = op->children < PH_FAILURES_MAX ? op->children : PH_FAILURES_MAX;
+    size_t listed = op->children < FAILURES_KEPT ? op->children : FAILURES_KEPT;
     size_t nodes = PH_MEMBERS_MAX, failure_bytes = listed * (PH_ID_MAX + REASON_MAX + 2);
     size_t spared_bytes = 0;
     if (ph_op_is_done(op)) {
@@ -166,12 +167,15 @@ void ph_op_fail(struct ph_op *op, const char *id, int code, const char *text)
     if (!op)
         return;
     count_outcome(op, &op->failed, id, code < 0 ? code : PH_EFAILED);
-    if (op->failure_count == PH_FAILURES_MAX) {
-        /* So many failures mostly have one reason. */
-        if (strncmp(op->failures[PH_FAILURES_MAX - 1].text, text, REASON_MAX) == 0)
-            last_head(op)->failure = PH_FAILURES_MAX - 1;
-        return;
+    /* So many failures mostly have few reasons. */
+    for (size_t at = PH_FAILURES_MAX - 1; at < op->failure_count; at++) {
+        if (strncmp(op->failures[at].text, text, REASON_MAX) == 0) {
+            last_head(op)->failure = (uint16_t)at;
+            return;
+        }
     }
+    if (op->failure_count == FAILURES_KEPT)
+        return;
     size_t id_length = strlen(id), text_length = strnlen(text, REASON_MAX);
     op->failure_bytes += id_length + text_length + 2;
     last_head(op)->failure = (uint16_t)op->failure_count;
@@ -222,7 +226,8 @@ void ph_op_complete(struct ph_op *op, int code, const char *text)
     result->same = atomic_load_explicit(&op->same, memory_order_relaxed);
     result->failed = atomic_load_explicit(&op->failed, memory_order_relaxed);
     result->failures = op->failures;
-    result->failure_count = op->failure_count;
+    result->failure_count =
+        op->failure_count < PH_FAILURES_MAX ? op->failure_count : PH_FAILURES_MAX;
     result->code = code ? code : code_of_counts(op);
     if (text)
         ph_text_put(&op->text, text);

@@ -1,5 +1,6 @@
 #include "ipc/command/command_result.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/base.h"
@@ -49,6 +50,8 @@ static unsigned long long so_far(const _Atomic uint64_t *counter)
 struct listing {
     struct ph_rows *rows;
     struct ph_id_set *spared; /* by the rollback; NULL: there was none */
+    const char *reason;       /* of the request */
+    uint64_t other_reasons;   /* children that have failed for another one */
 };
 
 static int find_spared(const struct ph_op *op, struct ph_id_set **set)
@@ -72,8 +75,9 @@ static const char *word_for_changed(const struct listing *listing, const char *i
 
 static bool put_outcome(void *arg, const struct ph_op_outcome *outcome)
 {
-    const struct listing *listing = arg;
+    struct listing *listing = arg;
     struct ph_rows *rows = listing->rows;
+    listing->other_reasons += outcome->code && strcmp(outcome->text, listing->reason) != 0;
     ph_rows_str(rows, outcome->id);
     ph_rows_str(rows, outcome->code      ? "failed"
                       : outcome->changed ? word_for_changed(listing, outcome->id)
@@ -97,7 +101,7 @@ static int say_result(struct ph_session *session, const struct ph_word *name, st
         {.key = "class", .type = PH_COLUMN_TEXT}, {.key = "reason", .type = PH_COLUMN_TEXT},
     };
     const struct ph_op_result *result = ph_op_result(op);
-    struct listing listing = {0};
+    struct listing listing = {.reason = result->text};
     int rc = result->rolled_back ? find_spared(op, &listing.spared) : 0;
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, NULL);
@@ -112,8 +116,12 @@ static int say_result(struct ph_session *session, const struct ph_word *name, st
     const char *why = *result->text ? result->text : ph_error_text(code);
     if (!result->failed)
         return ph_session_error(session, name, code, "request %s: %s", name->text, why);
-    return ph_session_error(session, name, code, "request %s: %llu of %zu failed: %s", name->text,
-                            (unsigned long long)result->failed, op->children, why);
+    char others[48] = "";
+    if (listing.other_reasons)
+        snprintf(others, sizeof others, " (%llu for other reasons)",
+                 (unsigned long long)listing.other_reasons);
+    return ph_session_error(session, name, code, "request %s: %llu of %zu failed: %s%s", name->text,
+                            (unsigned long long)result->failed, op->children, why, others);
 }
 
 int ph_command_result(struct ph_session *session, const struct ph_args *args)

@@ -217,6 +217,33 @@ static void many_failures_keep_their_reason(void **state)
     ph_op_put(op);
 }
 
+static bool see_last_reason(void *seen, const struct ph_op_outcome *outcome)
+{
+    snprintf(seen, SEEN_BYTES, "%s: %s", outcome->id, outcome->text);
+    return true;
+}
+
+/* So has a new reason that comes after them, and the summary says that there are several. */
+static void later_reason_is_kept(void **state)
+{
+    struct embedded *one = *state;
+    struct ph_op *op;
+    char seen[SEEN_BYTES] = "";
+    run(one->shell, "start c-[1..1500] module=counter", NULL);
+    run(one->shell, "start c-[1..1500] z module=blob args=bad wait=no request=r", NULL);
+    assert_int_equal(ph_op_find(one->hub, "r", &op, NULL), 0);
+    assert_int_equal(ph_op_wait(op, SOON_MS, NULL), 0);
+    assert_int_equal(ph_op_result(op)->failure_count, 1000);
+    ph_op_each(op, see_last_reason, seen);
+    assert_non_null(strstr(seen, "z: "));
+    assert_non_null(strstr(seen, "args"));
+    struct ph_error error = {0};
+    assert_int_equal(ph_shell_run(one->shell, "result r", NULL, &error), PH_EREFUSED);
+    assert_non_null(strstr(error.text, "1501 of 1501 failed: "));
+    assert_non_null(strstr(error.text, " (1 for other reasons)"));
+    ph_op_put(op);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -231,6 +258,7 @@ int main(void)
         TEST(oldest_of_too_many_results_expires),
         TEST(results_are_bounded_in_bytes),
         TEST(many_failures_keep_their_reason),
+        TEST(later_reason_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
