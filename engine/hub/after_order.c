@@ -21,7 +21,9 @@
 #include "engine/base/alloc.h"
 #include "engine/base/arena.h"
 #include "engine/base/base.h"
+#include "engine/base/rcu.h"
 #include "engine/base/table.h"
+#include "engine/base/tsan.h"
 #include "engine/hub/after.h"
 #include "engine/hub/child_watch.h"
 #include "engine/hub/hub.h"
@@ -63,6 +65,7 @@ struct ph_sorting {
     size_t *indexes;        /* the same for its specs */
     char *bytes;            /* of the sorted ids */
     struct ph_specs *specs; /* the job's, sorted; without references of their own */
+    struct rcu_head dropped;
 };
 
 static bool stops(const struct ph_job *job)
@@ -313,11 +316,11 @@ void ph_after_sort(struct ph_hub *hub, struct ph_job *job)
     sort_more(hub, job);
 }
 
-void ph_after_end_sort(struct ph_job *job)
+static void free_sorting(struct rcu_head *head)
 {
-    struct ph_sorting *sorting = job->sorting;
-    if (!sorting)
-        return;
+    ph_rcu_callback_begin();
+    PH_TSAN_ACQUIRE(head);
+    struct ph_sorting *sorting = ph_container_of(head, struct ph_sorting, dropped);
     ph_table_fini(&sorting->vertices);
     ph_arena_fini(&sorting->memory);
     ph_free(sorting->places);
@@ -325,6 +328,15 @@ void ph_after_end_sort(struct ph_job *job)
     ph_free(sorting->bytes);
     ph_free(sorting->specs);
     ph_free(sorting);
+    ph_rcu_callback_end();
+}
+
+/* Another thread frees the graph: giving megabytes back to the system takes longer than a step. */
+void ph_after_end_sort(struct ph_job *job)
+{
+    if (!job->sorting)
+        return;
+    ph_rcu_call(&job->sorting->dropped, free_sorting);
     job->sorting = NULL;
     job->chore = NULL;
 }
