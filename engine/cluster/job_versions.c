@@ -1,11 +1,8 @@
 /* A table for each job, by id. See job_versions.h. */
 #include "engine/cluster/job_versions.h"
 
-#include <string.h>
-
 #include "engine/base/alloc.h"
-#include "engine/base/arena.h"
-#include "engine/base/table.h"
+#include "engine/base/id_map.h"
 #include "engine/cluster/ended_start.h"
 #include "engine/cluster/inside.h"
 
@@ -13,22 +10,18 @@ struct record {
     struct ph_version version; /* clock 0: the child had no intent */
     uint64_t spec_hash;        /* 0: it was not wanted */
     bool overruled;            /* by a tombstone that may be gone */
-    uint8_t id_length;         /* right before the id, as a table wants it */
-    char id[];
 };
 
 struct ph_job_versions {
     struct cds_list_head in_hub;
-    struct ph_table table;
-    struct ph_arena memory;
+    struct ph_id_map *records;
     struct ph_spec *hashed; /* referenced: most ids have the spec of the one before */
     uint64_t hash;
 };
 
 static struct record *find(const struct ph_job_versions *versions, const char *id, size_t length)
 {
-    char *key = versions ? ph_table_find_rcu(&versions->table, id, length) : NULL;
-    return key ? (struct record *)(void *)(key - offsetof(struct record, id)) : NULL;
+    return versions ? ph_id_map_find(versions->records, id, length) : NULL;
 }
 
 /* An intent stays the same when it is lifted (withdraw.h) or disowned (ph_cluster_disown). */
@@ -79,17 +72,15 @@ void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id
         return;
     if (!job->versions) {
         job->versions = ph_alloc(sizeof *job->versions);
-        ph_table_init(&job->versions->table, ph_registry_table(hub->registry)->secret);
+        job->versions->records =
+            ph_id_map_create(ph_registry_table(hub->registry)->secret, sizeof(struct record));
         cds_list_add(&job->versions->in_hub, &hub->jobs.versions);
     }
-    struct ph_job_versions *versions = job->versions;
-    struct record *record =
-        ph_arena_take(&versions->memory, offsetof(struct record, id) + length + 1);
-    record->version = entry ? ph_entry_version(entry) : (struct ph_version){0};
-    record->spec_hash = hash_of(versions, spec);
-    record->id_length = (uint8_t)length;
-    memcpy(record->id, id, length);
-    ph_table_put(&versions->table, ph_table_seek(&versions->table, id, length), record->id);
+    struct record *record = ph_id_map_make(job->versions->records, id, length);
+    *record = (struct record){
+        .version = entry ? ph_entry_version(entry) : (struct ph_version){0},
+        .spec_hash = hash_of(job->versions, spec),
+    };
 }
 
 bool ph_job_is_overruled(const struct ph_hub *hub, const struct ph_job *job, const char *id,
@@ -146,8 +137,7 @@ void ph_job_versions_drop(struct ph_job *job)
         return;
     cds_list_del(&job->versions->in_hub);
     ph_spec_put(job->versions->hashed);
-    ph_arena_fini(&job->versions->memory);
-    ph_table_fini(&job->versions->table);
+    ph_id_map_destroy(job->versions->records);
     ph_free(job->versions);
     job->versions = NULL;
 }

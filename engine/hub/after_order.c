@@ -19,11 +19,8 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
-#include "engine/base/arena.h"
 #include "engine/base/base.h"
-#include "engine/base/rcu.h"
-#include "engine/base/table.h"
-#include "engine/base/tsan.h"
+#include "engine/base/id_map.h"
 #include "engine/hub/after.h"
 #include "engine/hub/child_watch.h"
 #include "engine/hub/hub.h"
@@ -47,8 +44,6 @@ struct vertex {
     struct vertex *found_by; /* where the search returns to */
     uint32_t rank;
     bool found, ranked;
-    uint8_t id_length; /* right before the id, as a table wants it */
-    char id[];
 };
 
 enum pass { READ, SEARCH, RANK, COUNT, PLACE, SORTED };
@@ -56,8 +51,7 @@ enum pass { READ, SEARCH, RANK, COUNT, PLACE, SORTED };
 struct ph_sorting {
     enum pass pass;
     size_t cursor, index; /* in the job's ids; in its specs */
-    struct ph_arena memory;
-    struct ph_table vertices;
+    struct ph_id_map *vertices;
     struct vertex *unsearched, *searching; /* the rest of those that were read; the present one */
     struct vertex *unranked;               /* in topological order */
     uint32_t top_rank;
@@ -65,7 +59,6 @@ struct ph_sorting {
     size_t *indexes;        /* the same for its specs */
     char *bytes;            /* of the sorted ids */
     struct ph_specs *specs; /* the job's, sorted; without references of their own */
-    struct rcu_head dropped;
 };
 
 static bool stops(const struct ph_job *job)
@@ -81,35 +74,27 @@ static struct ph_specs *specs_of(const struct ph_job *job)
 
 /* ---- The graph ------------------------------------------------------------------------------- */
 
-static struct vertex *vertex_at(char *key)
-{
-    return key ? (struct vertex *)(void *)(key - offsetof(struct vertex, id)) : NULL;
-}
-
 static struct vertex *make_vertex(struct ph_sorting *sorting, const char *id, size_t length)
 {
-    struct ph_table_place place = ph_table_seek(&sorting->vertices, id, length);
-    if (place.key)
-        return vertex_at(place.key);
-    struct vertex *vertex = ph_arena_take(&sorting->memory, sizeof *vertex + length);
-    vertex->id_length = (uint8_t)length;
-    memcpy(vertex->id, id, length);
-    vertex->next_read = sorting->unsearched;
-    sorting->unsearched = vertex;
-    ph_table_put(&sorting->vertices, place, vertex->id);
+    size_t before = ph_id_map_count(sorting->vertices);
+    struct vertex *vertex = ph_id_map_make(sorting->vertices, id, length);
+    if (ph_id_map_count(sorting->vertices) > before) {
+        vertex->next_read = sorting->unsearched;
+        sorting->unsearched = vertex;
+    }
     return vertex;
 }
 
 static void add_edge(struct ph_sorting *sorting, struct vertex *from, struct vertex *needed)
 {
-    struct edge *edge = ph_arena_take(&sorting->memory, sizeof *edge);
+    struct edge *edge = ph_id_map_take(sorting->vertices, sizeof *edge);
     *edge = (struct edge){.next = from->edges, .needed = needed};
     from->edges = from->unsearched = edge;
 }
 
 static uint32_t rank_of(const struct ph_sorting *sorting, const char *id, size_t length)
 {
-    const struct vertex *vertex = vertex_at(ph_table_find_rcu(&sorting->vertices, id, length));
+    const struct vertex *vertex = ph_id_map_find(sorting->vertices, id, length);
     return vertex ? vertex->rank : 0;
 }
 
@@ -235,6 +220,7 @@ static void begin_places(const struct ph_job *job, struct ph_sorting *sorting)
         return;
     sorting->specs = ph_alloc_raw(sizeof *job->specs + job->ids.count * sizeof(struct ph_spec *));
     *sorting->specs = *job->specs;
+    sorting->specs->room = job->ids.count;
 }
 
 /* Each place has arrived at the end of its rank. */
@@ -311,32 +297,23 @@ void ph_after_sort(struct ph_hub *hub, struct ph_job *job)
     if (job->ids.count < 2 || !may_have_order(hub, job))
         return;
     job->sorting = ph_alloc(sizeof *job->sorting);
-    ph_table_init(&job->sorting->vertices, ph_registry_table(hub->registry)->secret);
+    job->sorting->vertices =
+        ph_id_map_create(ph_registry_table(hub->registry)->secret, sizeof(struct vertex));
     job->chore = sort_more;
     sort_more(hub, job);
 }
 
-static void free_sorting(struct rcu_head *head)
+void ph_after_end_sort(struct ph_job *job)
 {
-    ph_rcu_callback_begin();
-    PH_TSAN_ACQUIRE(head);
-    struct ph_sorting *sorting = ph_container_of(head, struct ph_sorting, dropped);
-    ph_table_fini(&sorting->vertices);
-    ph_arena_fini(&sorting->memory);
+    struct ph_sorting *sorting = job->sorting;
+    if (!sorting)
+        return;
+    ph_id_map_destroy(sorting->vertices);
     ph_free(sorting->places);
     ph_free(sorting->indexes);
     ph_free(sorting->bytes);
     ph_free(sorting->specs);
     ph_free(sorting);
-    ph_rcu_callback_end();
-}
-
-/* Another thread frees the graph: giving megabytes back to the system takes longer than a step. */
-void ph_after_end_sort(struct ph_job *job)
-{
-    if (!job->sorting)
-        return;
-    ph_rcu_call(&job->sorting->dropped, free_sorting);
     job->sorting = NULL;
     job->chore = NULL;
 }

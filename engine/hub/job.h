@@ -107,7 +107,7 @@ struct ph_jobs {
     struct ph_job *settled, **settled_last;   /* jobs that have ended in this step */
     struct ph_job *undurable;                 /* jobs that have ended, but are not durable yet */
     struct cds_list_head walking;             /* jobs that have ids left, the oldest first */
-    struct ph_job_notes *notes;               /* for those, see job_order.h; NULL: none */
+    struct ph_id_map *notes;                  /* for those, see job_order.h; NULL: none */
     struct cds_list_head versions;            /* of all jobs that have them */
     uint64_t created;
     bool durability_changed; /* more has become durable in this step */

@@ -3,65 +3,34 @@
 
 #include <string.h>
 
-#include "engine/base/alloc.h"
-#include "engine/base/arena.h"
 #include "engine/base/base.h"
+#include "engine/base/id_map.h"
 #include "engine/base/limits.h"
-#include "engine/base/table.h"
 #include "engine/hub/hub.h"
 
 struct note {
     uint64_t started_or_stopped_by, specified_by, pinned_by; /* numbers of jobs; 0: none */
     uint64_t asked_to_stop_by;
     bool stopped;
-    uint8_t id_length; /* right before the id, as a table wants it */
-    char id[];
-};
-
-struct ph_job_notes {
-    struct ph_table table;
-    struct ph_arena memory;
-    size_t count;
 };
 
 /* ---- Notes ----------------------------------------------------------------------------------- */
 
-static struct note *note_of(char *key)
-{
-    return key ? (struct note *)(void *)(key - offsetof(struct note, id)) : NULL;
-}
-
-static struct note *add_note(struct ph_job_notes *notes, const char *id, size_t length)
-{
-    struct note *note = ph_arena_take(&notes->memory, offsetof(struct note, id) + length + 1);
-    notes->count++;
-    note->id_length = (uint8_t)length;
-    memcpy(note->id, id, length);
-    return note;
-}
-
 /* NULL: there are too many. */
 static struct note *make_note(struct ph_hub *hub, const char *id)
 {
-    size_t length = strlen(id);
-    if (!hub->jobs.notes) {
-        hub->jobs.notes = ph_alloc(sizeof *hub->jobs.notes);
-        ph_table_init(&hub->jobs.notes->table, ph_registry_table(hub->registry)->secret);
-    }
-    struct ph_job_notes *notes = hub->jobs.notes;
-    struct ph_table_place place = ph_table_seek(&notes->table, id, length);
-    if (place.key || notes->count >= PH_CHILDREN_MAX)
-        return note_of(place.key);
-    struct note *note = add_note(notes, id, length);
-    ph_table_put(&notes->table, place, note->id);
-    return note;
+    struct ph_jobs *jobs = &hub->jobs;
+    if (!jobs->notes)
+        jobs->notes =
+            ph_id_map_create(ph_registry_table(hub->registry)->secret, sizeof(struct note));
+    if (ph_id_map_count(jobs->notes) >= PH_CHILDREN_MAX)
+        return ph_id_map_find(jobs->notes, id, strlen(id));
+    return ph_id_map_make(jobs->notes, id, strlen(id));
 }
 
 static void drop_notes(struct ph_jobs *jobs)
 {
-    ph_arena_fini(&jobs->notes->memory);
-    ph_table_fini(&jobs->notes->table);
-    ph_free(jobs->notes);
+    ph_id_map_destroy(jobs->notes);
     jobs->notes = NULL;
 }
 
@@ -87,7 +56,7 @@ void ph_job_note_overtaking(struct ph_hub *hub, const struct ph_job *job, const 
 struct ph_later ph_job_find_later(const struct ph_jobs *jobs, const struct ph_job *job,
                                   const char *id)
 {
-    const struct note *note = note_of(ph_table_find_rcu(&jobs->notes->table, id, strlen(id)));
+    const struct note *note = ph_id_map_find(jobs->notes, id, strlen(id));
     if (!note)
         return (struct ph_later){0};
     bool later = note->started_or_stopped_by > job->number;

@@ -28,9 +28,16 @@ static bool has_sample(const struct ph_specs *samples, const struct ph_spec *spe
     return false;
 }
 
+struct ph_specs *ph_specs_create_empty(size_t room)
+{
+    struct ph_specs *specs = ph_alloc_raw(sizeof *specs + room * sizeof(struct ph_spec *));
+    *specs = (struct ph_specs){.room = room};
+    return specs;
+}
+
 struct ph_specs *ph_specs_create(struct ph_spec *const *specs, size_t count)
 {
-    struct ph_specs *copy = ph_alloc(sizeof *copy + count * sizeof(struct ph_spec *));
+    struct ph_specs *copy = ph_specs_create_empty(count);
     for (; copy->count < count; copy->count++) {
         struct ph_spec *spec = specs[copy->count];
         copy->list[copy->count] = ph_spec_get(spec);
@@ -40,14 +47,15 @@ struct ph_specs *ph_specs_create(struct ph_spec *const *specs, size_t count)
     return copy;
 }
 
-/* The list doubles whenever its count is a power of two. */
 void ph_specs_add(struct ph_specs **specs, struct ph_spec *spec)
 {
-    size_t count = *specs ? (*specs)->count : 0;
-    if (count == 0)
-        *specs = ph_alloc(sizeof **specs + sizeof(struct ph_spec *));
-    else if ((count & (count - 1)) == 0)
-        *specs = ph_realloc(*specs, sizeof **specs + 2 * count * sizeof(struct ph_spec *));
+    if (!*specs)
+        *specs = ph_specs_create_empty(1);
+    if ((*specs)->count == (*specs)->room) {
+        size_t room = 2 * (*specs)->room + 1;
+        *specs = ph_realloc(*specs, sizeof **specs + room * sizeof(struct ph_spec *));
+        (*specs)->room = room;
+    }
     (*specs)->list[(*specs)->count++] = spec ? ph_spec_get(spec) : NULL;
 }
 

@@ -9,7 +9,7 @@
 #include "engine/spec/spec.h"
 
 struct ph_specs {
-    size_t count, next; /* `next`: index of the next id's */
+    size_t count, room, next; /* `next`: index of the next id's */
     /* From ph_specs_create: each placement (rules.h) of the list at least once, and mostly only
      * once. So a hub need not look at every spec to check them all. */
     struct ph_specs *samples;
@@ -18,8 +18,9 @@ struct ph_specs {
 };
 
 struct ph_specs *ph_specs_create(struct ph_spec *const *specs, size_t count);
-/* Appends to a list that this function has made, or makes one if `*specs` is NULL. Such a list
- * may have NULL for an id. */
+/* An empty list, to which so many can be added without a copy. */
+struct ph_specs *ph_specs_create_empty(size_t room);
+/* Appends to such a list, or makes one if `*specs` is NULL. It may have NULL for an id. */
 void ph_specs_add(struct ph_specs **specs, struct ph_spec *);
 /* NULL is allowed. The work is left to liburcu's thread, since it may be too much for a step. */
 void ph_specs_destroy(struct ph_specs *);
