@@ -100,12 +100,24 @@ static void restore_more(struct ph_hub *hub, struct ph_job *job)
     ph_job_end(hub, job);
 }
 
+/* Each list gets room for all ids at once: a copy of a long one would take longer than a step. */
+static void make_room(struct ph_job *job, struct ph_ids *noted, bool with_specs)
+{
+    noted->bytes = ph_alloc_raw(job->ids.length);
+    noted->capacity = job->ids.length;
+    if (with_specs)
+        job->replaced_specs = ph_specs_create_empty(job->ids.count);
+}
+
 bool ph_job_note_begun(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length,
                        struct ph_spec *replaced)
 {
     if (!job->options.rollback)
         return true;
-    if (ph_ids_add(replaced ? &job->replaced_ids : &job->begun_ids, id, length)) {
+    struct ph_ids *noted = replaced ? &job->replaced_ids : &job->begun_ids;
+    if (!noted->bytes)
+        make_room(job, noted, replaced != NULL);
+    if (ph_ids_add(noted, id, length)) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, -ENOMEM,
                       "no memory to note it for a roll-back");
         return false;
