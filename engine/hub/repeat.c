@@ -31,14 +31,6 @@ static int64_t time_of_day(const struct ph_hub *hub)
     return (int64_t)hub->now_ms + hub->wall_offset_ms;
 }
 
-static struct ph_schedule schedule_of(const struct ph_spec *spec)
-{
-    struct ph_schedule schedule = {0};
-    bool valid = ph_schedule_parse(spec->every, &schedule);
-    ph_assert(valid); /* the spec has checked it */
-    return schedule;
-}
-
 static int64_t next_after(const struct ph_hub *hub, const struct ph_schedule *schedule,
                           int64_t base_ms)
 {
@@ -149,7 +141,7 @@ static void take_later_run(struct ph_hub *hub, struct ph_child *child)
 
 int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
+    struct ph_schedule schedule = ph_schedule_of(ph_child_spec_rcu(child)->every);
     take_later_run(hub, child);
     uint64_t mark = mark_of(hub, child);
     int64_t now_ms = time_of_day(hub);
@@ -168,9 +160,8 @@ bool ph_repeat_is_held(const struct ph_hub *hub, const struct ph_child *child)
 
 static bool gets_new_times(const struct ph_spec *spec, const struct ph_spec *next)
 {
-    struct ph_schedule schedule;
     return spec->every && next->every && strcmp(spec->every, next->every) != 0 &&
-           ph_schedule_parse(next->every, &schedule) && !schedule.interval_ms;
+           !ph_schedule_of(next->every).interval_ms;
 }
 
 void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct ph_spec *next)
@@ -190,7 +181,7 @@ uint64_t ph_repeat_edit(const struct ph_hub *hub, uint64_t mark, const struct ph
 {
     if (!mark || how(mark) == RUN_UNDER_WAY || !gets_new_times(spec, next))
         return mark;
-    struct ph_schedule schedule = schedule_of(spec);
+    struct ph_schedule schedule = ph_schedule_of(spec->every);
     int64_t now_ms = time_of_day(hub);
     bool due = next_after(hub, &schedule, since(mark)) <= now_ms;
     return due || since(mark) > now_ms ? mark : make_mark(now_ms, how(mark), (int)(mark & 0xff));
@@ -232,7 +223,7 @@ struct ph_exit *ph_repeat_exit(const struct ph_hub *hub, const struct ph_child *
 /* A run begins or ends, and the times before that are over. */
 static void mark_run(struct ph_hub *hub, struct ph_child *child, unsigned ended, int value)
 {
-    struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
+    struct ph_schedule schedule = ph_schedule_of(ph_child_spec_rcu(child)->every);
     int64_t last_ms = since(mark_of(hub, child));
     int64_t now_ms = time_to_mark(hub, child, &schedule);
     set_mark(hub, child, ph_schedule_pass(&schedule, last_ms, now_ms), ended, value);

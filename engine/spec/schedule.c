@@ -223,6 +223,15 @@ bool ph_schedule_parse(const char *text, struct ph_schedule *schedule)
     return valid;
 }
 
+struct ph_schedule ph_schedule_of(const char *text)
+{
+    struct ph_schedule schedule = {0};
+    bool valid =
+        ph_parse_duration(text, &schedule.interval_ms) || read_fields(text, &schedule, NULL);
+    ph_assert(valid);
+    return schedule;
+}
+
 bool ph_schedule_is_valid(const char *text)
 {
     struct ph_schedule schedule;
@@ -298,13 +307,23 @@ static bool has_skipped(const struct ph_schedule *schedule, int64_t utc_s, ph_ut
     return false;
 }
 
+/* The next day that may fit. Of a month that does not, the days that each month has are skipped. */
+static int64_t day_after(const struct ph_schedule *schedule, int64_t days)
+{
+    enum { SHORTEST_MONTH = 28 };
+    int64_t day, month;
+    date_of(days, &day, &month);
+    bool skips = !has(schedule->months, month) && day < SHORTEST_MONTH;
+    return days + 1 + (skips ? SHORTEST_MONTH - day : 0);
+}
+
 /* Goes on to shortly before the next day that fits. It needs no time zone, which is slow to ask:
  * none is more than a day from UTC. */
 static int64_t near_next_day(const struct ph_schedule *schedule, int64_t utc_s, int64_t end_s)
 {
     int64_t days = utc_s / DAY_S - 1;
     while (days * DAY_S < end_s && !is_day(schedule, days))
-        days++;
+        days = day_after(schedule, days);
     int64_t near_s = (days - 1) * DAY_S;
     return near_s > utc_s ? near_s : utc_s;
 }

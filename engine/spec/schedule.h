@@ -33,6 +33,8 @@ typedef int64_t (*ph_utc_offset_fn)(int64_t utc_s);
 
 /* False: the text makes no sense, or names a day that never comes. */
 bool ph_schedule_parse(const char *text, struct ph_schedule *);
+/* For a text that has been checked, as that of a spec. It spares the search for such a day. */
+struct ph_schedule ph_schedule_of(const char *text);
 bool ph_schedule_is_valid(const char *text);
 /* Appends what to use instead of a text that is not valid. */
 void ph_schedule_advise(const char *text, struct ph_text *cure);

@@ -212,6 +212,19 @@ static void rare_date_asks_the_zone_seldom(void **state)
     }
 }
 
+/* Months that do not fit are skipped, but not the first day behind them, from whatever day. */
+static void first_of_a_month_is_not_skipped(void **state)
+{
+    struct ph_schedule schedule;
+    int64_t march_ms = time_of("2027-03-01T00:00");
+    (void)state;
+    zone_s = 0;
+    assert_true(ph_schedule_parse("0 0 1 3 *", &schedule));
+    for (int64_t days = 1; days <= 365; days++)
+        assert_int_equal(ph_schedule_next(&schedule, march_ms - days * 86400000, counted_zone),
+                         march_ms);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +234,7 @@ int main(void)
         cmocka_unit_test(refusal_names_the_field_and_the_cure),
         cmocka_unit_test(late_run_keeps_the_rhythm),
         cmocka_unit_test(rare_date_asks_the_zone_seldom),
+        cmocka_unit_test(first_of_a_month_is_not_skipped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
