@@ -1,6 +1,6 @@
 /*
  * Records of one size by id, which end together: what a job notes about its children. For one
- * thread at a time. No call takes longer with millions of records, so each fits a step of a hub.
+ * thread at a time. No call copies or frees all records, which would not fit a step of a hub.
  */
 #ifndef PH_ENGINE_BASE_ID_MAP_H
 #define PH_ENGINE_BASE_ID_MAP_H
