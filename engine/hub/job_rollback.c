@@ -10,6 +10,7 @@
 #include "engine/hub/after.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
+#include "engine/spec/ids.h"
 #include "engine/spec/specs.h"
 
 /* A remembered child whose place the job has given to a new one. */
@@ -100,12 +101,10 @@ static void restore_more(struct ph_hub *hub, struct ph_job *job)
     ph_job_end(hub, job);
 }
 
-/* Each list gets room for all ids at once: a copy of a long one would take longer than a step. */
 static void make_room(struct ph_job *job, struct ph_ids *noted, bool with_specs)
 {
-    noted->bytes = ph_alloc_raw(job->ids.length);
-    noted->capacity = job->ids.length;
-    if (with_specs)
+    ph_ids_expect(noted, job->ids.length);
+    if (with_specs && !job->replaced_specs)
         job->replaced_specs = ph_specs_create_empty(job->ids.count);
 }
 

@@ -23,6 +23,7 @@
 #include "engine/node/configured.h"
 #include "engine/node/job_lines.h"
 #include "engine/node/job_yield.h"
+#include "engine/spec/ids.h"
 #include "engine/spec/specs.h"
 
 /* ---- Hooks of a start ---------------------------------------------------------------------- */
@@ -743,11 +744,16 @@ static bool collect_id(void *arg, struct ph_child *child)
     return ph_ids_add(arg, child->id, child->id_length) == 0;
 }
 
-/* A chore. */
+/* A chore. The table is ordered by a hash, so its first ids tell how much room all will need. */
 static void list_more(struct ph_hub *hub, struct ph_job *job)
 {
-    if (ph_registry_each_part(hub->registry, &job->listed, collect_id, &job->ids))
+    struct ph_ids *ids = &job->ids;
+    bool first = !ids->count;
+    if (ph_registry_each_part(hub->registry, &job->listed, collect_id, ids)) {
+        if (first && ids->count)
+            ph_ids_expect(ids, (ids->length / ids->count + 2) * hub->snapshot.children);
         return;
+    }
     job->chore = NULL;
     begin_job(hub, job);
 }

@@ -1,5 +1,7 @@
 /* Child ids: which are valid, and the lists of ids that requests take. A list is one block of
  * memory, in which each id has its length before it and a NUL behind it. */
+#include "engine/spec/ids.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +11,6 @@
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
-#include "engine/prochub.h"
 #include "engine/spec/spec.h"
 
 /* Is it a control character, or white space in the sense of Unicode? */
@@ -85,6 +86,12 @@ static int reserve(struct ph_ids *ids, size_t more)
     ids->bytes = bytes;
     ids->capacity = capacity;
     return 0;
+}
+
+void ph_ids_expect(struct ph_ids *ids, size_t bytes)
+{
+    if (bytes > ids->capacity)
+        (void)reserve(ids, bytes - ids->length);
 }
 
 int ph_ids_add(struct ph_ids *ids, const char *id, size_t length)

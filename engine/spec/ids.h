@@ -1,0 +1,11 @@
+/* What the engine does with lists of ids beyond prochub.h. Any thread, for a list of its own. */
+#ifndef PH_ENGINE_SPEC_IDS_H
+#define PH_ENGINE_SPEC_IDS_H
+
+#include "engine/prochub.h"
+
+/* Makes room for that many bytes in all, since the copy of a long list takes longer than a step of
+ * a hub. Without the memory nothing happens: ph_ids_add reports a lack. */
+void ph_ids_expect(struct ph_ids *, size_t bytes);
+
+#endif
