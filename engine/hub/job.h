@@ -82,6 +82,7 @@ struct ph_job {
     struct ph_specs *replaced_specs; /* … with these; NULL: none */
     struct ph_job_past *pasts;       /* … and what to remember as it was */
     uint64_t failed;                 /* children so far */
+    uint64_t left_out;               /* children whose turn came after the end */
     /* See engine/cluster/job_versions.h. NULL: none. */
     struct ph_job_versions *versions;
     bool rolling_back;

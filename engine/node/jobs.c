@@ -178,12 +178,31 @@ static void tell_dropped(struct ph_hub *hub, const struct ph_start_options *opti
                       why, (unsigned long long)count, id);
 }
 
-/* The end has come before the child's turn. A start is reported once, with its last child. */
-static __attribute__((cold, noinline)) void refuse_late(struct ph_hub *hub, struct ph_job *job,
-                                                        const char *id, const char *why)
+static const char *command_of(const struct ph_job *job)
 {
-    if (job->verb == PH_EVENT_START && job->walked && !job->rolling_back)
+    if (job->verb == PH_EVENT_PIN)
+        return *job->node ? "migrate" : "unpin";
+    return ph_event_name(job->verb);
+}
+
+/* The end has come before the child's turn. A request is reported once, with its last child. */
+static __attribute__((cold, noinline)) void leave_out(struct ph_hub *hub, struct ph_job *job,
+                                                      const char *id, const char *why)
+{
+    job->left_out++;
+    if (!job->walked || job->rolling_back)
+        return;
+    if (job->verb == PH_EVENT_START)
         tell_dropped(hub, &job->options, job->failed + 1, id, why);
+    else if (hub->cluster)
+        ph_hub_record(hub, "request_dropped", "", job->cause,
+                      "%s: %s; children left out: %llu, such as %s", command_of(job), why,
+                      (unsigned long long)job->left_out, id);
+}
+
+static void refuse_late(struct ph_hub *hub, struct ph_job *job, const char *id, const char *why)
+{
+    leave_out(hub, job, id, why);
     ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, why);
 }
 
@@ -525,9 +544,13 @@ static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *le
     return id;
 }
 
-static void refuse_cut_off(struct ph_hub *hub, struct ph_job *job, const char *id)
+static const char has_left[] = "this node has left before its turn: ask another one";
+
+static void skip_one(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
-    refuse_late(hub, job, id, "this node has left before its turn: ask another one");
+    if (job->cut_off || hub->stopping)
+        leave_out(hub, job, id, job->cut_off ? has_left : "the hub is stopping");
+    ph_job_skip(hub, job, id);
 }
 
 /* True: the pin stands, whatever the outcome. */
@@ -535,7 +558,7 @@ static bool pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_memb
                     struct ph_entry *entry, const char *id)
 {
     if (job->cut_off)
-        refuse_cut_off(hub, job, id);
+        refuse_late(hub, job, id, has_left);
     else if (ph_job_is_pinned_since(hub, job, target, entry))
         ph_job_pass_over(hub, job, id, "another request moved it, or called it off");
     else
@@ -562,9 +585,9 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
     if (job->specs && (job->known || job->verb == PH_EVENT_RESTART))
         job->recalled = job->specs->list[job->specs->next++];
     if (job->aborted)
-        ph_job_skip(hub, job, id);
+        skip_one(hub, job, id);
     else if (job->cut_off)
-        refuse_cut_off(hub, job, id);
+        refuse_late(hub, job, id, has_left);
     else if (job->verb == PH_EVENT_START && job->known)
         start_known(hub, job, id, length);
     else if (job->verb == PH_EVENT_START && job->specs)

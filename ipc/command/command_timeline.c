@@ -35,12 +35,12 @@ struct reader {
 static bool is_trouble(const struct ph_record *record)
 {
     static const char *const types[] = {
-        "child_failed",  "child_killed",   "child_unfit",     "child_duplicate", "child_conflict",
-        "check_failed",  "start_failed",   "config_refused",  "move_aborted",    "move_late",
-        "state_lost",    "hook_failed",    "hook_dropped",    "node_down",       "member_refused",
-        "partitioned",   "journal_failed", "journal_damaged", "log_failed",      "socket_failed",
-        "shutdown_late", "copy_failed",    "copy_set_aside",  "child_unhealthy", "link_failed",
-        "start_dropped",
+        "child_failed",  "child_killed",    "child_unfit",     "child_duplicate", "child_conflict",
+        "check_failed",  "start_failed",    "config_refused",  "move_aborted",    "move_late",
+        "state_lost",    "hook_failed",     "hook_dropped",    "node_down",       "member_refused",
+        "partitioned",   "journal_failed",  "journal_damaged", "log_failed",      "socket_failed",
+        "shutdown_late", "copy_failed",     "copy_set_aside",  "child_unhealthy", "link_failed",
+        "start_dropped", "request_dropped",
     };
     if (record->custom)
         return false;

@@ -111,23 +111,41 @@ static void stop_in_order_is_waited_for(void **state)
     fake_assert_state(fc_hub(c, 0), "db", PH_STATE_STOPPING);
 }
 
+/* Begins a rolling restart of children of another node, which do not come up by themselves. */
+static void restart_in_turn(struct fake_cluster *c, const char *ids)
+{
+    struct ph_op *restart;
+    start_with(c, ids, "on=n1");
+    c->nodes[0]->slow = true;
+    struct ph_event *event = fake_event(fc_hub(c, ASKED), PH_EVENT_RESTART, &restart);
+    event->target.ids = fake_ids(ids);
+    event->target.at_a_time = 1;
+    fake_submit(fc_hub(c, ASKED), event);
+}
+
 /* The same holds for a rolling restart. */
 static void rolling_restart_is_waited_for(void **state)
 {
     struct fake_cluster *c = *state;
-    struct ph_op *restart;
-    start_with(c, "a b", "on=n1");
-    c->nodes[0]->slow = true;
-    struct ph_event *event = fake_event(fc_hub(c, ASKED), PH_EVENT_RESTART, &restart);
-    event->target.ids = fake_ids("a b");
-    event->target.at_a_time = 1;
-    fake_submit(fc_hub(c, ASKED), event);
+    restart_in_turn(c, "a b");
     struct ph_op *end = fake_shutdown(fc_hub(c, ASKED));
     assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 1);
     fake_assert_state(fc_hub(c, 0), "b", PH_STATE_RUNNING);
     fake_up(fc_hub(c, 0), "a");
     assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 0);
     fake_assert_state(fc_hub(c, 0), "b", PH_STATE_STARTING);
+}
+
+/* Nobody may wait for the result of one that outlasts shutdown.timeout. */
+static void rest_of_a_rolling_restart_is_reported(void **state)
+{
+    struct fake_cluster *c = *state;
+    restart_in_turn(c, "a b c");
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), 70000), PH_ETIMEOUT);
+    fc_run(c, 100);
+    assert_int_equal(fake_count_records(fc_hub(c, ASKED), "request_dropped"), 1);
+    assert_string_equal(fake_last(fc_hub(c, ASKED), "request_dropped", NULL)->text,
+                        "restart: the hub is stopping; children left out: 2, such as c");
 }
 
 /* Only that node can roll a start back. If it waits in vain, it does not blame its children. */
@@ -362,6 +380,7 @@ int main(void)
         ENDING_TEST(signal_gets_its_answer),
         ENDING_TEST(stop_in_order_is_waited_for),
         ENDING_TEST(rolling_restart_is_waited_for),
+        ENDING_TEST(rest_of_a_rolling_restart_is_reported),
         ENDING_TEST(start_with_rollback_is_waited_for),
         ENDING_TEST(ending_node_restores_replaced_children),
         ENDING_TEST(rollback_is_not_waited_for_if_all_end),

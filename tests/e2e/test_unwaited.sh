@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A start with wait=no is wanted before an orderly end begins, or else it is reported.
+# A start with wait=no is wanted before an orderly end begins. What an end drops is reported.
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
 # So many that the end does not come late enough by chance.
@@ -37,6 +37,21 @@ expect_code 0 on n1 "wait running = $MANY timeout=$((3 * SOON))s" 'stop all' \
 # has in progress at a time.
 member -e "start c-[1..$((2 * MANY))] module=counter on=n1 wait=no" -e leave
 expect_code 0 on n1 "wait count = $((2 * MANY)) timeout=${SOON}s" 'stop all'
+
+# A rolling restart only gets to begin. Its first child does not come up, so the others are left out.
+touch "$DIR/once"
+expect_code 0 on n1 "start r1 r2 r3 on=n1 check='exec:test -e $DIR/once' -- sleep 1000"
+rm "$DIR/once"
+member -e 'restart r1 r2 r3 at_a_time=1 wait=no' -e leave
+has 'drops a request: restart: this node has left .*left out: 2, such as r3$' "$DIR/script.log"
+expect_code 0 on n1 'stop all'
+
+# So does a migrate of more children than may be under way.
+expect_code 0 on n1 "start m-[1..$((2 * MANY))] module=counter on=n1,n3" 'hub set move.rate=1'
+node n3 --listen 'tcp://127.0.0.1:*' --join "$seed"
+script --listen 'tcp://127.0.0.1:*' --join "$seed" -e "wait nodes = 3 and count = $((2 * MANY))" \
+    -e 'migrate all to n3 wait=no' -e leave
+has 'drops a request: migrate: this node has left .*left out: [0-9]+, such as m-' "$DIR/script.log"
 
 # A lock does not hold the end up, and the start behind it is reported.
 script --state "$DIR/locked" -e 'lock priority=11 for=1h' -e 'start x y module=counter wait=no'
