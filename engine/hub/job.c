@@ -162,9 +162,7 @@ static void count_outcome(struct ph_job *job, const char *id, enum ph_outcome ou
 /* The rest of the children is left alone. Their number goes to `why`. */
 static void leave_rest(struct ph_job *job, const char *text, struct ph_text *why)
 {
-    size_t rest = 0, cursor = job->cursor;
-    while (ph_ids_next(&job->ids, &cursor, NULL))
-        rest++;
+    size_t rest = job->ids.count - job->turns;
     job->aborted = true;
     ph_text_put(why, text ? text : "");
     if (rest)
