@@ -194,19 +194,27 @@ void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, str
 
 void ph_hook_alter_skip(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
-    struct ph_hook_waiting *call = handler->line.first->next;
-    handler->offered = 1;
-    handler->line.first->next = NULL;
-    handler->line.last = &handler->line.first->next;
-    while (call) {
-        struct ph_hook_waiting *next = call->next;
-        handler->waiting--;
-        hub->hooks.busy--;
-        ph_hook_drop(hub, handler, handler->removing ? "it was removed" : "it was late");
+    struct ph_hook_waiting *running = handler->line.first;
+    uint32_t count = handler->waiting - 1;
+    if (!count)
+        return;
+    *handler->skipped.last = running->next;
+    handler->skipped.last = handler->line.last;
+    running->next = NULL;
+    handler->line.last = &running->next;
+    handler->offered = handler->waiting = 1;
+    hub->hooks.busy -= count;
+    ph_hook_drop(hub, handler, count, handler->removing ? "it was removed" : "it was late");
+}
+
+bool ph_hook_alter_pass_on(struct ph_hub *hub, struct ph_hook_handler *handler, unsigned most)
+{
+    for (; most && handler->skipped.first; most--) {
+        struct ph_hook_waiting *call = ph_hook_line_take(&handler->skipped);
         ph_hook_alter_next(hub, handler, call->child, ph_spec_get(call->spec));
         ph_hook_call_destroy(call);
-        call = next;
     }
+    return handler->skipped.first;
 }
 
 bool ph_hook_alter_check(struct ph_hub *hub, struct ph_hook_handler *handler,

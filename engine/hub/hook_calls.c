@@ -101,15 +101,16 @@ static void burst_may_be_over(struct ph_hub *hub, struct ph_hub_timer *timer)
         ph_hook_tell_dropped(hub, handler);
 }
 
-void ph_hook_drop(struct ph_hub *hub, struct ph_hook_handler *handler, const char *why)
+void ph_hook_drop(struct ph_hub *hub, struct ph_hook_handler *handler, uint32_t count,
+                  const char *why)
 {
     if (!handler->untold) {
         handler->untold_ms = hub->now_ms;
         handler->burst.fire = burst_may_be_over;
         ph_wheel_add(&hub->wheel, &handler->burst.timer, hub->now_ms + BURST_GAP_MS);
     }
-    handler->dropped++;
-    handler->untold++;
+    handler->dropped += count;
+    handler->untold += count;
     handler->dropped_ms = hub->now_ms;
     handler->why_dropped = why;
 }
@@ -188,12 +189,13 @@ void ph_hook_let_go(struct ph_hub *hub, struct ph_hook_handler *handler)
 
 /* ---- The next handler ------------------------------------------------------------------------ */
 
-/* The first handler from `at` on that is to be told of the event. */
+/* The first handler from `at` on that is to be told of the event. One that is being removed counts
+ * while it has older events to pass on, which this one must not overtake. */
 static struct ph_hook_handler *find(struct ph_hook_handler *at, int hook, const char *name,
                                     const struct ph_hook_news *news)
 {
-    while (at && (at->hook != hook || at->removing || at->number >= news->before ||
-                  (hook < 0 && strcmp(at->name, name) != 0)))
+    while (at && (at->hook != hook || (at->removing && !at->onward.events.count) ||
+                  at->number >= news->before || (hook < 0 && strcmp(at->name, name) != 0)))
         at = at->next;
     return at;
 }
@@ -204,8 +206,6 @@ static struct ph_hook_handler *behind(const struct ph_hook_handler *handler,
     return find(handler->next, handler->hook, handler->name, news);
 }
 
-/* Drops the oldest waiting call. If there are next handlers that have not been told of its event,
- * it moves to the list of lost calls, so that they are told in order. */
 static void lose_oldest(struct ph_hub *hub, struct ph_hook_handler *handler, const char *why)
 {
     struct ph_hook_waiting *running = handler->line.first, *oldest = running->next;
@@ -213,19 +213,17 @@ static void lose_oldest(struct ph_hub *hub, struct ph_hook_handler *handler, con
     if (!running->next)
         handler->line.last = &running->next;
     handler->waiting--;
-    ph_hook_drop(hub, handler, why);
-    if (!oldest->went_on && behind(handler, oldest->news)) {
-        append(&handler->lost, oldest);
-        return;
-    }
     hub->hooks.busy--;
+    ph_hook_drop(hub, handler, 1, why);
     ph_hook_call_destroy(oldest);
 }
 
-void ph_hook_lose_waiting(struct ph_hub *hub, struct ph_hook_handler *handler, const char *why)
+void ph_hook_lose_waiting(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
+    for (struct ph_hook_waiting *call = handler->line.first; call; call = call->next)
+        call->news->exempt = true;
     while (handler->line.first->next)
-        lose_oldest(hub, handler, why);
+        lose_oldest(hub, handler, "it was removed");
 }
 
 void ph_hook_enqueue(struct ph_hub *hub, struct ph_hook_handler *handler,
@@ -241,47 +239,74 @@ void ph_hook_enqueue(struct ph_hub *hub, struct ph_hook_handler *handler,
         ph_hook_run_first(hub, handler);
 }
 
-/* Tells the handler of an event. If it is late, the next one is told at once, because nobody waits
- * for a late handler. */
+static void add_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_hook_news *news)
+{
+    if (hub->hooks.over) {
+        ph_hook_drop(hub, handler, 1, "the hub ended");
+        return;
+    }
+    struct ph_hook_waiting *call = ph_alloc(sizeof *call);
+    call->news = news;
+    news->refs++;
+    call->onward = handler->onward.passed + handler->onward.events.count;
+    ph_hook_enqueue(hub, handler, call);
+}
+
+/* Removes the oldest event, which has to be released. The caller gets its reference. */
+static struct ph_hook_news *take_onward(struct ph_hook_handler *handler)
+{
+    struct ph_hook_news *news = ph_fifo_take(&handler->onward.events);
+    handler->onward.passed++;
+    news->exempt |= handler->removing && handler->function;
+    return news;
+}
+
+/* Tells the handler of an event, whose reference is moved. Nobody waits for a handler that is late
+ * or being removed: the next one gets an event at once, the oldest that it lacks. */
 static void tell(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_hook_news *news)
 {
-    bool goes_on = true;
-    for (; handler && goes_on; handler = behind(handler, news)) {
-        if (hub->hooks.over) {
-            ph_hook_drop(hub, handler, "the hub ended");
+    for (; handler; handler = behind(handler, news)) {
+        if (!handler->removing)
+            add_call(hub, handler, news);
+        if (hub->hooks.over || !behind(handler, news))
             continue;
-        }
-        struct ph_hook_waiting *call = ph_alloc(sizeof *call);
-        call->news = news;
-        news->refs++;
-        call->went_on = goes_on = handler->late;
-        ph_hook_enqueue(hub, handler, call);
+        ph_fifo_put(&handler->onward.events, news);
+        if (!handler->late && !handler->removing)
+            return;
+        ph_hook_release(handler, NULL);
+        news = take_onward(handler);
     }
+    put_news(news);
 }
 
-void ph_hook_go_on(struct ph_hub *hub, struct ph_hook_handler *handler,
-                   struct ph_hook_waiting *call)
+void ph_hook_release(struct ph_hook_handler *handler, const struct ph_hook_waiting *call)
 {
-    if (!call->went_on)
-        tell(hub, behind(handler, call->news), call->news);
-    call->went_on = true;
+    struct ph_hook_onward *onward = &handler->onward;
+    uint64_t until = call ? call->onward : onward->passed + onward->events.count;
+    if (until > onward->released)
+        onward->released = until;
 }
 
-void ph_hook_go_on_with_lost(struct ph_hub *hub, struct ph_hook_handler *handler)
+bool ph_hook_pass_on(struct ph_hub *hub, struct ph_hook_handler *handler, uint64_t most)
 {
-    struct ph_hook_waiting *call;
-    while ((call = ph_hook_line_take(&handler->lost))) {
-        ph_hook_go_on(hub, handler, call);
-        hub->hooks.busy--;
-        ph_hook_call_destroy(call);
+    for (; most && handler->onward.passed < handler->onward.released; most--) {
+        struct ph_hook_news *news = take_onward(handler);
+        tell(hub, behind(handler, news), news);
     }
+    return handler->onward.passed < handler->onward.released;
+}
+
+void ph_hook_onward_fini(struct ph_hook_onward *onward)
+{
+    while (onward->events.count)
+        put_news(ph_fifo_take(&onward->events));
+    ph_fifo_fini(&onward->events);
 }
 
 static void fire(struct ph_hub *hub, int hook, const char *name, const char *fields)
 {
     struct ph_hook_news *news = create_news(hub, fields);
     tell(hub, find(hub->hooks.handlers, hook, name, news), news);
-    put_news(news);
 }
 
 bool ph_hooks_wanted(const struct ph_hub *hub, enum ph_hook hook)
@@ -363,13 +388,14 @@ static void give_up(struct ph_hub *hub, struct ph_hook_handler *handler)
     handler->late = handler->offered > 0;
     ph_hook_fail_removal(hub, handler);
     ph_hook_let_go(hub, handler);
-    ph_hook_go_on_with_lost(hub, handler);
+    hub->hooks.busy -= ph_wheel_is_armed(&handler->passing.timer);
+    ph_wheel_cancel(&hub->wheel, &handler->passing.timer);
+    ph_hook_release(handler, NULL);
+    ph_hook_pass_on(hub, handler, UINT64_MAX);
     while ((call = ph_hook_line_take(&handler->line))) {
         if (!handler->offered)
-            ph_hook_drop(hub, handler, "the hub ended");
+            ph_hook_drop(hub, handler, 1, "the hub ended");
         handler->offered = 0; /* only the first call is sure to have been made */
-        if (!call->child)
-            ph_hook_go_on(hub, handler, call);
         hub->hooks.busy--;
         ph_hook_call_destroy(call);
     }

@@ -12,7 +12,10 @@
 #include "engine/hub/hooks_inside.h"
 #include "engine/spec/spec.h"
 
-enum { KILL_MS = 1000 }; /* for the end of an executable, beyond another timeout */
+enum {
+    KILL_MS = 1000,        /* for the end of an executable, beyond another timeout */
+    PASSED_PER_STEP = 512, /* events or children that go on to the next handler */
+};
 
 static const char *const names[] = {
 #define PH_HOOK_ROW(name, text) [name] = text,
@@ -41,7 +44,8 @@ static void destroy_line(struct ph_hook_line *line)
 static void destroy_handler(struct ph_hook_handler *handler)
 {
     destroy_line(&handler->line);
-    destroy_line(&handler->lost);
+    destroy_line(&handler->skipped);
+    ph_hook_onward_fini(&handler->onward);
     ph_free(handler->exec);
     ph_free(handler);
 }
@@ -107,8 +111,11 @@ static void take_out(struct ph_hooks *hooks, struct ph_hook_handler *handler)
 
 /* ---- Answers ------------------------------------------------------------------------------- */
 
-static void end_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
+/* Frees a handler that is being removed, once it has no call and nothing to pass on. */
+static void review_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
+    if (!handler->removing || handler->offered || ph_wheel_is_armed(&handler->passing.timer))
+        return;
     ph_hook_tell_dropped(hub, handler);
     take_out(&hub->hooks, handler);
     ph_hub_record(hub, "hook_removed", "", 0, "%s on %s", handler->id, handler->name);
@@ -116,15 +123,33 @@ static void end_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
     destroy_handler(handler);
 }
 
-/* Ends the first call, and tells whoever waited for it. `altered` is borrowed, or NULL. */
+/* Passes on what waits for the handler no longer, or a part of it and the rest later. */
+static void pass_on(struct ph_hub *hub, struct ph_hook_handler *handler)
+{
+    if (ph_wheel_is_armed(&handler->passing.timer))
+        return;
+    unsigned most = ph_hub_slice(hub, PASSED_PER_STEP);
+    if (ph_hook_pass_on(hub, handler, most) || ph_hook_alter_pass_on(hub, handler, most)) {
+        hub->hooks.busy++;
+        ph_wheel_add(&hub->wheel, &handler->passing.timer, hub->now_ms + 1);
+    }
+}
+
+static void pass_more(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    struct ph_hook_handler *handler = ph_container_of(timer, struct ph_hook_handler, passing);
+    hub->hooks.busy--;
+    pass_on(hub, handler);
+    review_removal(hub, handler);
+}
+
+/* Ends the first call, and tells the child that waited for it. `altered` is borrowed, or NULL. */
 static void end_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_spec *altered)
 {
     struct ph_hook_waiting *call = ph_hook_line_take(&handler->line);
     handler->waiting--;
     hub->hooks.busy--;
-    if (!call->child) {
-        ph_hook_go_on(hub, handler, call);
-    } else if (!handler->late && !call->went_on) {
+    if (call->child && !handler->late && !call->went_on) {
         if (altered && ph_hook_alter_check(hub, handler, altered, call->child))
             altered->asked = ph_spec_get(ph_spec_asked(call->spec));
         else
@@ -169,27 +194,16 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     ph_wheel_cancel(&hub->wheel, &handler->deadline.timer);
     ph_hook_let_go(hub, handler);
     end_calls(hub, handler, event); /* a child that starts again meanwhile joins the line */
+    ph_hook_release(handler, handler->line.first);
+    pass_on(hub, handler);
     handler->offered = 0;
     handler->misses = handler->late ? handler->misses : 0;
     handler->late = false;
-    ph_hook_go_on_with_lost(hub, handler);
     if (may_delay_stops(hub, handler))
         ph_hook_hasten_needless(&handler->line, &handler->line.first);
     if (handler->line.first)
         ph_hook_run_first(hub, handler);
-    else if (handler->removing)
-        end_removal(hub, handler);
-}
-
-/* Tells the next handlers of all events that this one has yet to finish, so that later events can
- * pass it without overtaking those. */
-static void give_way(struct ph_hub *hub, struct ph_hook_handler *handler)
-{
-    struct ph_hook_waiting *call = handler->line.first;
-    ph_hook_go_on(hub, handler, call);
-    ph_hook_go_on_with_lost(hub, handler);
-    for (call = call->next; call; call = call->next)
-        ph_hook_go_on(hub, handler, call);
+    review_removal(hub, handler);
 }
 
 /* An executable is killed at its timeout, so the children behind a late call can have theirs,
@@ -201,6 +215,7 @@ static void alter_late(struct ph_hub *hub, struct ph_hook_handler *handler)
     else
         ph_wheel_add(&hub->wheel, &handler->deadline.timer,
                      ph_deadline(hub->now_ms, handler->timeout_ms + KILL_MS));
+    pass_on(hub, handler);
 }
 
 /* The running call has timed out. The next handlers, or the child that waits for an alter hook,
@@ -228,7 +243,8 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
         alter_late(hub, handler);
         return;
     }
-    give_way(hub, handler);
+    ph_hook_release(handler, NULL);
+    pass_on(hub, handler);
 }
 
 bool ph_hooks_is_time_limit(const struct ph_hub_timer *timer)
@@ -294,7 +310,8 @@ void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
     handler->function = event->hook.function;
     handler->arg = event->hook.arg;
     ph_hook_line_init(&handler->line);
-    ph_hook_line_init(&handler->lost);
+    ph_hook_line_init(&handler->skipped);
+    handler->passing.fire = pass_more;
     handler->deadline.fire = late;
     memcpy(handler->name, event->hook.hook, sizeof handler->name);
     while (!handler->id[0] || find_id(hooks, handler->id))
@@ -319,15 +336,13 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
     event->op = NULL;
     if (hub->hooks.over && handler->late) {
         ph_hook_fail_removal(hub, handler);
-    } else if (!handler->offered) {
-        end_removal(hub, handler);
-    } else if (handler->hook == PH_HOOK_CHILD_DATA_ALTER) {
-        ph_hook_alter_skip(hub, handler);
-    } else {
-        for (struct ph_hook_waiting *call = handler->line.first; call; call = call->next)
-            call->news->exempt = true;
-        give_way(hub, handler);
-        if (handler->exec) /* a C function first gets all events that wait for it */
-            ph_hook_lose_waiting(hub, handler, "it was removed");
+        return;
     }
+    if (handler->offered && handler->hook == PH_HOOK_CHILD_DATA_ALTER)
+        ph_hook_alter_skip(hub, handler);
+    else if (handler->offered && handler->exec) /* a C function gets all events that wait for it */
+        ph_hook_lose_waiting(hub, handler);
+    ph_hook_release(handler, NULL);
+    pass_on(hub, handler);
+    review_removal(hub, handler);
 }

@@ -30,6 +30,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "engine/base/fifo.h"
 #include "engine/base/limits.h"
 #include "engine/base/wheel.h"
 #include "engine/hub/hook_names.h"
@@ -57,6 +58,14 @@ struct ph_hook_line {
     struct ph_hook_waiting *first, **last;
 };
 
+/* The events of a handler that the next ones have yet to get, in order. They are numbered from 0.
+ */
+struct ph_hook_onward {
+    struct ph_fifo events; /* struct ph_hook_news */
+    uint64_t passed;       /* number of the first of them */
+    uint64_t released;     /* those before this number wait for the handler no longer */
+};
+
 struct ph_hook_handler {
     struct ph_hook_handler *next; /* in the order in which handlers are called */
     uint64_t number;
@@ -71,14 +80,15 @@ struct ph_hook_handler {
     struct ph_hub_timer deadline; /* time limit of the running call */
     uint8_t stalls, misses;       /* of the node, that it was prolonged for; late calls in a row */
     struct ph_hook_line line;     /* the first call runs, the others wait */
-    /* Dropped calls, older than the waiting ones. The next handlers have yet to get them. */
-    struct ph_hook_line lost;
-    struct ph_hook_task *task; /* what the exec port knows the running call by */
-    uint32_t waiting;          /* number of calls in `line` */
-    uint32_t offered;          /* so many of its first calls are with the exec port; 0: idle */
-    bool spared, removing;     /* a stand-in gets the offered calls; it gets no new ones */
-    bool late;                 /* the running call has timed out, but has not answered yet */
-    struct ph_op *removal;     /* op of the request that removes this handler */
+    struct ph_hook_onward onward;
+    struct ph_hook_line skipped; /* alter calls whose children go on without this handler */
+    struct ph_hub_timer passing; /* armed while some of those two wait only for their step */
+    struct ph_hook_task *task;   /* what the exec port knows the running call by */
+    uint32_t waiting;            /* number of calls in `line` */
+    uint32_t offered;            /* so many of its first calls are with the exec port; 0: idle */
+    bool spared, removing;       /* a stand-in gets the offered calls; it gets no new ones */
+    bool late;                   /* the running call has timed out, but has not answered yet */
+    struct ph_op *removal;       /* op of the request that removes this handler */
     uint64_t calls, failures, dropped, elapsed_ms;
     char last_error[128];
 
@@ -99,7 +109,7 @@ struct ph_hooks {
     uint64_t next_number;
     uint32_t interested[PH_HOOKS]; /* number of handlers per hook */
     uint32_t custom;               /* number of handlers of custom events */
-    uint64_t busy;                 /* calls that have not ended, of all handlers */
+    uint64_t busy;                 /* calls that have not ended, and armed `passing` timers */
     struct ph_hub_timer end;       /* limit of the time that a hub waits for calls at its end */
     struct ph_hub_timer release;   /* when stopping children leave the lines of alter handlers */
     bool awaited;                  /* those that the hub begins with are still being added */

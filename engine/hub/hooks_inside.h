@@ -9,8 +9,9 @@
  *   late      it has timed out: the next handlers are told without it, but its own handler gets no
  *             other call before it has answered
  *   ended     it has answered: the next handlers are told, and the next call of this one runs
- *   lost      it was dropped while it waited: its event is passed on when the running call has
- *             ended, so that the next handlers also get all events in order
+ *
+ * A waiting call may be dropped. Its event stays in the handler's `onward` queue, so that the next
+ * handlers get all events, and in order. A long queue is passed on in several steps.
  */
 #ifndef PH_ENGINE_HUB_HOOKS_INSIDE_H
 #define PH_ENGINE_HUB_HOOKS_INSIDE_H
@@ -30,7 +31,8 @@ struct ph_hook_news {
 struct ph_hook_waiting {
     struct ph_hook_waiting *next;
     struct ph_hook_news *news;
-    bool went_on;           /* the next handlers have been told already, or `child` is void */
+    uint64_t onward;        /* the events before this number in `onward` are older than the call */
+    bool went_on;           /* `child` is void */
     struct ph_child *child; /* alter call: the child that waits for its spec … */
     struct ph_spec *spec;   /* … and the spec as the previous handlers have altered it */
 };
@@ -47,10 +49,10 @@ struct ph_hook_waiting *ph_hook_line_take(struct ph_hook_line *);
 /* Appends the call, which is moved, to the handler's line. Runs it if no other one runs. */
 void ph_hook_enqueue(struct ph_hub *, struct ph_hook_handler *, struct ph_hook_waiting *);
 void ph_hook_note_failure(struct ph_hub *, struct ph_hook_handler *, const char *why);
-/* Counts a call that is dropped, and has it recorded soon. `why` is a constant text. */
-void ph_hook_drop(struct ph_hub *, struct ph_hook_handler *, const char *why);
-/* Drops all waiting calls. */
-void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *, const char *why);
+/* Counts calls that are dropped, and has them recorded soon. `why` is a constant text. */
+void ph_hook_drop(struct ph_hub *, struct ph_hook_handler *, uint32_t count, const char *why);
+/* Drops all waiting calls of an executable that is being removed. */
+void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *);
 /* Records the dropped calls that have not been recorded yet. */
 void ph_hook_tell_dropped(struct ph_hub *, struct ph_hook_handler *);
 /* Is it an alter call whose child has been stopped meanwhile? */
@@ -60,10 +62,11 @@ bool ph_hook_is_needless(const struct ph_hook_waiting *);
 void ph_hook_hasten_needless(struct ph_hook_line *, struct ph_hook_waiting **from);
 /* Runs the first call of the handler's line, or a batch. */
 void ph_hook_run_first(struct ph_hub *, struct ph_hook_handler *);
-/* Tells the next handlers of the event of a call, or of all events whose calls this handler has
- * lost. */
-void ph_hook_go_on(struct ph_hub *, struct ph_hook_handler *, struct ph_hook_waiting *);
-void ph_hook_go_on_with_lost(struct ph_hub *, struct ph_hook_handler *);
+/* Lets the next handlers have the events that are older than that call. NULL: all events. */
+void ph_hook_release(struct ph_hook_handler *, const struct ph_hook_waiting *);
+/* Tells them of at most so many of those. Returns true if some are left. */
+bool ph_hook_pass_on(struct ph_hub *, struct ph_hook_handler *, uint64_t most);
+void ph_hook_onward_fini(struct ph_hook_onward *);
 /* The hub has ended while a call ran, and will not learn of its end. */
 void ph_hook_fail_removal(struct ph_hub *, struct ph_hook_handler *);
 /* Tells the exec port that the hub does not wait for the running call any more, if there is one. */
@@ -84,8 +87,10 @@ static inline bool ph_hook_is_stuck(const struct ph_hook_handler *handler)
  * start. */
 void ph_hook_alter_next(struct ph_hub *, struct ph_hook_handler *, struct ph_child *,
                         struct ph_spec *);
-/* Lets the children that wait behind the running call continue without this handler. */
+/* The calls that wait behind the running one become `skipped`. */
 void ph_hook_alter_skip(struct ph_hub *, struct ph_hook_handler *);
+/* Lets the children of at most so many of those continue. Returns true if some are left. */
+bool ph_hook_alter_pass_on(struct ph_hub *, struct ph_hook_handler *, unsigned most);
 /* Is the altered spec allowed for the child? If not, it is recorded as a failure of the handler. */
 bool ph_hook_alter_check(struct ph_hub *, struct ph_hook_handler *, const struct ph_spec *,
                          const struct ph_child *);

@@ -8,9 +8,9 @@
 
 #include "engine/base/alloc.h"
 #include "engine/spec/spec.h"
-#include "tests/lib/fakehub.h"
+#include "tests/lib/fakehub_hooks.h"
 
-enum { MANY = 100, TIMEOUT_MS = 1000 };
+enum { MANY = 100, LONG = 4000, TIMEOUT_MS = 1000, PASSED_MS = 20 };
 
 /* The next request is a batch of that size that begins with this child; the handler's number. */
 static uint64_t assert_offered(struct fake_hub *fake, int first, uint32_t count)
@@ -180,6 +180,7 @@ static void removal_overflows_no_queue(void **state)
     for (unsigned i = 0; i < 2 * PH_HOOK_BACKLOG_MAX; i++)
         fake_dispatch(fake, "note", 1);
     fake_hook_remove(fake, "first");
+    fake_advance(fake, PASSED_MS);
     assert_int_equal(fake->hub.hooks.handlers->next->waiting, 2 * PH_HOOK_BACKLOG_MAX);
 }
 
@@ -200,16 +201,101 @@ static void removal_fails_if_the_hub_ends_first(void **state)
     assert_int_equal(fake_code(fake_hook_remove(fake, "idle")), 0);
 }
 
+/* ---- Backlogs that are too long for one step ------------------------------------------------ */
+
+static void add_notes(struct fake_hub *fake, unsigned first, unsigned count)
+{
+    for (unsigned i = first; i < first + count; i++)
+        fake_dispatch(fake, "note", (uint8_t)(i % 100));
+}
+
+/* "first" has LONG notes and answers none. Returns the handler behind it. */
+static const struct ph_hook_handler *make_long_backlog(struct fake_hub *fake)
+{
+    fake_hook_add(fake, "note", "first", 1, TIMEOUT_MS);
+    fake_hook_add(fake, "note", "last", 0, 100 * TIMEOUT_MS);
+    add_notes(fake, 0, LONG);
+    assert_note(fake, 0);
+    return fake->hub.hooks.handlers->next;
+}
+
+/* The handler has only a part of the backlog yet. It gets all, and later notes after it. */
+static void assert_passed_in_parts(struct fake_hub *fake, const struct ph_hook_handler *last)
+{
+    assert_in_range(last->waiting, 1, LONG / 4);
+    add_notes(fake, LONG, 3);
+    fake_advance(fake, PASSED_MS);
+    assert_int_equal(last->waiting, LONG + 3);
+    for (int note = 0; note < LONG + 3; note++)
+        answer(fake, assert_note(fake, note % 100), 1, 0, false);
+}
+
+/* No step takes longer because a handler with many events is late. */
+static void late_handler_passes_its_backlog_on_in_parts(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_hook_handler *last = make_long_backlog(fake);
+    fake_advance(fake, TIMEOUT_MS);
+    assert_passed_in_parts(fake, last);
+}
+
+/* The same if it is removed. Later events still have to go through it. */
+static void removed_handler_passes_its_backlog_on_in_parts(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_hook_handler *last = make_long_backlog(fake);
+    fake_hook_remove(fake, "first");
+    assert_passed_in_parts(fake, last);
+}
+
+/* An executable that has answered has no call left, but still the events that it has dropped. */
+static void removal_waits_until_all_is_passed_on(void **state)
+{
+    struct fake_hub *fake = *state;
+    add_executable(fake, "note", "first", 1, 0);
+    fake_hook_add(fake, "note", "last", 0, 0);
+    add_notes(fake, 0, LONG);
+    uint64_t first = assert_note(fake, 0);
+    struct ph_op *removal = fake_hook_remove(fake, "first");
+    fake_hook_done(fake, first, 0, NULL);
+    assert_false(ph_op_is_done(removal));
+    assert_passed_in_parts(fake, handler_of(fake, "last"));
+    assert_int_equal(fake_code(removal), 0);
+    assert_int_equal(fake->hub.hooks.busy, 0);
+}
+
+/* The children behind a late alter call start in several steps, and each is counted once. */
+static void children_leave_a_late_handler_in_parts(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "child_data_alter", "h", 0, TIMEOUT_MS);
+    fake_start(fake, "c-[1..4000]", "");
+    fake_advance(fake, TIMEOUT_MS);
+    assert_in_range(fake_count_calls(fake, FAKE_START, NULL), 1, LONG / 4);
+    fake_advance(fake, PASSED_MS);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), LONG);
+    assert_int_equal(handler_of(fake, "h")->dropped, LONG - 1);
+    assert_int_equal(fake->hub.hooks.busy, 1);
+}
+
 #define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        NARRATIVE(rest_of_a_batch_waits_again),         NARRATIVE(next_handler_follows_a_batch),
-        NARRATIVE(batch_alters_each_child_by_itself),   NARRATIVE(batch_spares_stopped_children),
-        NARRATIVE(late_batch_alters_no_child),          NARRATIVE(removal_waits_for_the_batch),
-        NARRATIVE(removal_lets_no_event_overtake),      NARRATIVE(removal_overflows_no_queue),
+        NARRATIVE(rest_of_a_batch_waits_again),
+        NARRATIVE(next_handler_follows_a_batch),
+        NARRATIVE(batch_alters_each_child_by_itself),
+        NARRATIVE(batch_spares_stopped_children),
+        NARRATIVE(late_batch_alters_no_child),
+        NARRATIVE(removal_waits_for_the_batch),
+        NARRATIVE(removal_lets_no_event_overtake),
+        NARRATIVE(removal_overflows_no_queue),
         NARRATIVE(removal_fails_if_the_hub_ends_first),
+        NARRATIVE(late_handler_passes_its_backlog_on_in_parts),
+        NARRATIVE(removed_handler_passes_its_backlog_on_in_parts),
+        NARRATIVE(removal_waits_until_all_is_passed_on),
+        NARRATIVE(children_leave_a_late_handler_in_parts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
