@@ -140,8 +140,9 @@ void ph_journal_past_end(struct ph_hub *hub)
     size_t count = 0;
     hub->past.saves = true;
     hub->past.restores = false;
-    ph_past_trim(hub);
-    for (const struct ph_child *at = hub->past.first; at; at = ph_past_newer(at))
+    ph_past_trim(hub, UINT64_MAX);
+    for (const struct ph_child *at = hub->past.first; at && count <= STOPPED_SHOWN;
+         at = ph_past_newer(at))
         if (ph_child_state(at) == (enum ph_state)PH_CHILD_STOPPED && ++count <= STOPPED_SHOWN)
             ph_text_printf(&ids, "%s%s", ids.length ? ", " : "", at->id);
     if (count)

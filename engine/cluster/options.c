@@ -165,6 +165,7 @@ static void take_effect(struct ph_hub *hub)
     shared->parts = cluster && new_strategy(&shared->agreed);
     publish(hub);
     arm(hub);
+    ph_past_review(hub);
     if (!cluster)
         return;
     if (!cluster->met) /* they are those of the hub that this node joins */

@@ -10,7 +10,7 @@
 #include "engine/hub/supervisor.h"
 #include "engine/spec/spec.h"
 
-enum { FETCHED_AHEAD = 32 };
+enum { FETCHED_AHEAD = 32, TRIMMED_PER_STEP = 1024 };
 
 /* ---- Unread messages ------------------------------------------------------------------------- */
 
@@ -109,17 +109,34 @@ static void prefetch_oldest(struct ph_hub *hub)
     ph_registry_prefetch(hub->registry, &ahead);
 }
 
-void ph_past_trim(struct ph_hub *hub)
+void ph_past_trim(struct ph_hub *hub, uint64_t most)
 {
     struct ph_past *past = &hub->past;
-    while (past->count > hub->options.remember) {
+    for (; most && past->count > hub->options.remember; most--) {
         if (past->displaced++ % FETCHED_AHEAD == 0)
             prefetch_oldest(hub);
         ph_past_drop(hub, past->first);
     }
 }
 
-/* The oldest ones make room for the child. */
+static void trim_more(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    (void)timer;
+    ph_past_review(hub);
+}
+
+void ph_past_review(struct ph_hub *hub)
+{
+    struct ph_past *past = &hub->past;
+    if (past->restores || hub->stopped)
+        return;
+    ph_past_trim(hub, ph_hub_slice(hub, TRIMMED_PER_STEP));
+    past->trimming.fire = trim_more;
+    if (past->count > hub->options.remember)
+        ph_wheel_add(&hub->wheel, &past->trimming.timer, hub->now_ms + 1);
+}
+
+/* The oldest one makes room for the child. */
 static void list(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_past *past = &hub->past;
@@ -135,7 +152,7 @@ static void list(struct ph_hub *hub, struct ph_child *child)
         hub->watch->remembers(hub);
     }
     if (!past->restores)
-        ph_past_trim(hub);
+        ph_past_trim(hub, 1);
 }
 
 enum ph_child_past ph_past_after_stop(const struct ph_spec *spec, enum ph_state state)

@@ -17,6 +17,7 @@
 #include <stddef.h>
 
 #include "engine/child/child.h"
+#include "engine/hub/hooks.h"
 #include "engine/prochub.h"
 
 struct ph_hub;
@@ -33,7 +34,8 @@ struct ph_past {
     bool restores; /* it is being read, and `remember` is not known yet */
     struct ph_child *unsaved;
     struct ph_ids dropped;
-    struct ph_past_ended *ended; /* those of the present step, or NULL */
+    struct ph_hub_timer trimming; /* armed while ph_past_review has some left */
+    struct ph_past_ended *ended;  /* those of the present step, or NULL */
 };
 
 /* What a stop makes of a child in that state. A job that is `failed` although it is never restarted
@@ -52,8 +54,10 @@ void ph_past_add(struct ph_hub *, enum ph_child_past state, const char *id, size
 /* Replaces the spec of a remembered child with a line of a configuration. Takes the reference. */
 void ph_past_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
 
-/* Forgets the oldest ones beyond `remember`. */
-void ph_past_trim(struct ph_hub *);
+/* Forgets the oldest ones beyond `remember`, so many at most. */
+void ph_past_trim(struct ph_hub *, uint64_t most);
+/* `remember` may have been lowered: forgets all those, in as many steps as that takes. */
+void ph_past_review(struct ph_hub *);
 
 /* The remembered child with that id, or NULL. */
 struct ph_child *ph_past_find(const struct ph_hub *, const char *id, size_t length);

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/hub/hub.h"
 #include "tests/lib/fakehub.h"
@@ -134,7 +135,16 @@ static void latest_ones_are_remembered(void **state)
     assert_int_equal(past_state(fake, "w-1"), PH_CHILD_STOPPED);
 }
 
-/* A smaller number counts from the next child on. */
+static void set_options(struct fake_hub *fake, const char *said)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fake, PH_EVENT_OPTIONS, &op);
+    event->options.said = ph_copy_text(said, strlen(said));
+    fake_submit(fake, event);
+    assert_int_equal(fake_code(op), 0);
+}
+
+/* A smaller number counts at once. */
 static void number_of_remembered_ones_can_change(void **state)
 {
     struct fake_hub *fake = *state;
@@ -142,15 +152,33 @@ static void number_of_remembered_ones_can_change(void **state)
     stop_child(fake, "a");
     stop_child(fake, "b");
     stop_child(fake, "c");
-    fake->hub.options.remember = 2;
+    set_options(fake, "remember=2\n");
+    assert_int_equal(past_state(fake, "a"), -1);
     stop_child(fake, "d");
     assert_int_equal(past_state(fake, "b"), -1);
     assert_int_equal(past_state(fake, "c"), PH_CHILD_STOPPED);
-    fake->hub.options.remember = 0;
+    set_options(fake, "remember=0\n");
     run(fake, "e", "");
     stop_child(fake, "e");
     assert_int_equal(past_state(fake, "d"), -1);
     assert_int_equal(past_state(fake, "e"), -1);
+}
+
+/* No step forgets more than a slice, also if a child ends meanwhile. */
+static void many_are_forgotten_in_parts(void **state)
+{
+    struct fake_hub *fake = *state;
+    const char *const ids[] = {"a", "b", "c", "d", "e", "f"};
+    run(fake, "a b c d e f last", "");
+    for (size_t i = 0; i < PH_COUNT_OF(ids); i++)
+        stop_child(fake, ids[i]);
+    fake->hub.slice_max = 2;
+    set_options(fake, "remember=1\n");
+    stop_child(fake, "last");
+    assert_int_equal(fake->hub.past.count, 4);
+    fake_advance(fake, 2);
+    assert_int_equal(fake->hub.past.count, 1);
+    assert_int_equal(past_state(fake, "last"), PH_CHILD_STOPPED);
 }
 
 /* Else a node would start again what somebody has stopped. */
@@ -188,6 +216,7 @@ int main(void)
         PAST_TEST(forgotten_child_cannot_start_again),
         PAST_TEST(latest_ones_are_remembered),
         PAST_TEST(number_of_remembered_ones_can_change),
+        PAST_TEST(many_are_forgotten_in_parts),
         PAST_TEST(children_of_a_configuration_do_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
