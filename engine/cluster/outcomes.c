@@ -258,7 +258,10 @@ static void read_one_request(struct ph_hub *hub, struct ph_member *member, struc
         if (child && !ph_child_is_replica(child))
             answer_whether_up(hub, member, child, token);
     } else if (!child || ph_cluster_child_is_standby(child)) {
-        refuse_request(member, id, length, token, PH_EGONE, "it has just left that node");
+        refuse_request(member, id, length, token, PH_EGONE,
+                       ph_cluster_wanted_spec(hub, id, length)
+                           ? "it has just left that node"
+                           : "it has ended, or was stopped, meanwhile");
     } else if (verb == PH_EVENT_SIGNAL || verb == PH_EVENT_RETRY_MOVE) {
         const char *why = "";
         int rc = verb == PH_EVENT_SIGNAL ? ph_super_signal(child, signal, &why)

@@ -708,7 +708,10 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
                          bool again)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
-    if (call->event != PH_SUPER_RESTART) /* or the next instance has the spec that they asked for */
+    if (call->event == PH_SUPER_START)
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                        "another request changed its spec");
+    else if (call->event != PH_SUPER_RESTART) /* or the next instance has the spec that they want */
         ph_super_fail_starts(hub, child);
     ph_super_await(child, call);
     if (has_run_for_long(hub, child))

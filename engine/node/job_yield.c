@@ -59,13 +59,18 @@ const char *ph_job_later_word(struct ph_hub *hub, const struct ph_job *job, cons
     return replaces && holds && !ph_spec_equal(holds, job->spec) ? changed : NULL;
 }
 
-bool ph_job_is_pinned_since(struct ph_hub *hub, const struct ph_job *job,
-                            const struct ph_member *target, const struct ph_entry *entry)
+const char *ph_job_word_against_pin(struct ph_hub *hub, const struct ph_job *job,
+                                    const struct ph_member *target, const struct ph_entry *entry)
 {
-    if (!hub->jobs.notes || !entry || !ph_job_find_later(&hub->jobs, job, entry->id).pinned)
-        return false;
+    if (!hub->jobs.notes || !entry)
+        return NULL;
+    struct ph_later later = ph_job_find_later(&hub->jobs, job, entry->id);
     uint64_t pin = ph_entry_pin(entry);
-    return target ? !ph_pin_is_to(pin, target->info.name_hash) : pin != 0;
+    if (target ? ph_pin_is_to(pin, target->info.name_hash) : pin == 0)
+        return NULL;
+    if (later.pinned)
+        return "another request moved it, or called it off";
+    return later.asked_to_stop && target ? stopped : NULL;
 }
 
 bool ph_job_spares_overruled(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)

@@ -15,9 +15,10 @@ void ph_job_note_turn(struct ph_hub *, struct ph_job *, const char *id, size_t l
  * job_order.h. */
 const char *ph_job_later_word(struct ph_hub *, const struct ph_job *, const char *id);
 
-/* Has a later job pinned the child to another node than `target`, which may be NULL? */
-bool ph_job_is_pinned_since(struct ph_hub *, const struct ph_job *, const struct ph_member *target,
-                            const struct ph_entry *);
+/* The same for a pin to `target`, which may be NULL: a later job has pinned the child elsewhere, or
+ * has stopped it, which removes a pin. */
+const char *ph_job_word_against_pin(struct ph_hub *, const struct ph_job *,
+                                    const struct ph_member *target, const struct ph_entry *);
 
 /* For a job that rolls back. True: a request on any node has stopped or replaced the child since,
  * so it is passed over. */

@@ -559,10 +559,11 @@ static void skip_one(struct ph_hub *hub, struct ph_job *job, const char *id)
 static bool pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *target,
                     struct ph_entry *entry, const char *id)
 {
+    const char *why = ph_job_word_against_pin(hub, job, target, entry);
     if (job->cut_off)
         refuse_late(hub, job, id, has_left);
-    else if (ph_job_is_pinned_since(hub, job, target, entry))
-        ph_job_pass_over(hub, job, id, "another request moved it, or called it off");
+    else if (why)
+        ph_job_pass_over(hub, job, id, why);
     else
         return ph_cluster_pin_one(hub, job, target, entry, id);
     return false;

@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -160,6 +161,45 @@ static void later_pin_stays(void **state)
     move = submit_pin(c, "n1");
     assert_int_equal(fc_wait(c, fc_pin(c, 0, last, "n1"), 5000), 0);
     assert_int_equal(fc_wait(c, move, 5000), 0);
+}
+
+/* A stop removes a pin, so the child that begins after it gets none from an earlier request. */
+static void stop_outlasts_an_earlier_pin(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, submit_pin(c, "n1"), 20000), 0);
+    fc_hub(c, 0)->hub.slice_max = 2;
+    c->pipes[0][1].stream_ms = 20; /* the moves take their time */
+    struct ph_op *move = submit_pin(c, "n2");
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), last), 5000), 0);
+    assert_gave_way(c, move, replace(c, last, "args=2", false), "stopped by another request");
+    assert_int_equal(ph_entry_pin(ph_directory_find_rcu(c->nodes[0]->directory, last, 5)), 0);
+}
+
+/* A start that waits for its child says what has become of that. */
+static void replacement_is_not_called_a_stop(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, last, "n1"), 5000), 0);
+    c->nodes[0]->slow = true;
+    struct ph_op *first = replace(c, last, "args=1", false);
+    assert_int_equal(fc_wait(c, first, 100), 1);
+    replace(c, last, "args=2", false);
+    assert_int_equal(fc_wait(c, first, 5000), PH_ESUPERSEDED);
+    assert_string_equal(fc_failure(first), "another request changed its spec");
+}
+
+/* The node that is asked for a restart has yet to hear of the stop. */
+static void stop_is_not_called_a_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, last, "n2"), 5000), 0);
+    fc_settle(c);
+    c->pipes[1][0].stream_ms = c->pipes[2][0].stream_ms = 200;
+    fake_stop(fc_hub(c, 1), last);
+    struct ph_op *restart = fake_restart(fc_hub(c, 0), last);
+    assert_true(fc_wait(c, restart, 5000) < 0);
+    assert_non_null(strstr(fc_failure(restart), "stopped"));
 }
 
 /* Only the last of several later requests counts. */
@@ -411,6 +451,9 @@ int main(void)
         TEST(later_spec_stays),
         TEST(restart_names_no_spec),
         TEST(later_pin_stays),
+        TEST(stop_outlasts_an_earlier_pin),
+        TEST(replacement_is_not_called_a_stop),
+        TEST(stop_is_not_called_a_move),
         TEST(start_after_a_stop_lets_the_restart_go_on),
         TEST(rollback_restores_replaced_children),
         TEST(rollback_leaves_later_requests_alone),
