@@ -159,7 +159,7 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     const struct ph_placement *placement =
         entry ? ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) : NULL;
     if (!entry || (!wanted && !entry->has_child && !placement)) {
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
+        ph_job_settle_absent(hub, job, id);
         return;
     }
     bool unseen = !entry->has_child && !placement, coming = ph_pending_arrives_unseen(hub, entry);

@@ -83,6 +83,7 @@ static void release_target(struct ph_event *event)
 {
     ph_specs_destroy(event->target.recalled);
     ph_id_set_destroy(event->target.may_return);
+    ph_id_set_destroy(event->target.missing);
     ph_ids_fini(&event->target.ids);
 }
 

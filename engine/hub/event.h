@@ -45,6 +45,7 @@ struct ph_event {
             struct ph_ids ids;
             struct ph_specs *recalled;    /* of a restart, see ph_hub_bring_back */
             struct ph_id_set *may_return; /* the same */
+            struct ph_id_set *missing;    /* of a stop, see ph_hub_stop_selected */
             int signal, at_a_time;        /* the latter of a restart; 0: no limit */
         } target; /* stop, restart, signal; retry move: `signal` 1 aborts it instead */
         struct {

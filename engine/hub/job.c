@@ -91,6 +91,7 @@ void ph_job_destroy(struct ph_hub *hub, struct ph_job *job)
     ph_spec_put(job->spec);
     ph_specs_destroy(job->specs);
     ph_id_set_destroy(job->may_return);
+    ph_id_set_destroy(job->missing);
     ph_spec_put(job->replaced);
     ph_spec_put(job->successor);
     ph_free(job->pauses);
@@ -223,6 +224,14 @@ void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum 
     }
     settle(hub, job, id, outcome, code, text);
     ph_text_fini(&why);
+}
+
+void ph_job_settle_absent(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    if (job->missing && !ph_id_set_has(job->missing, id))
+        ph_job_settle(hub, job, id, PH_OUTCOME_SAME, 0, NULL);
+    else
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
 }
 
 void ph_job_place_here(struct ph_job *job, const struct ph_child *child)

@@ -71,6 +71,7 @@ struct ph_job {
      * id's, borrowed, or NULL. */
     struct ph_spec *recalled;
     struct ph_id_set *may_return; /* of the same two: see struct ph_return */
+    struct ph_id_set *missing;    /* stop: see ph_hub_stop_selected; NULL: any id may be */
     /* Spec that the last child had, and the one that replaced it. */
     struct ph_spec *replaced, *successor;
     const struct ph_kind *kind;
@@ -133,6 +134,8 @@ void ph_job_settle(struct ph_hub *, struct ph_job *, const char *id, enum ph_out
 /* The child fails because a later job has the word. A rolling restart goes on with the next one.
  * In a rollback it keeps its outcome, and is noted as spared. */
 void ph_job_pass_over(struct ph_hub *, struct ph_job *, const char *id, const char *why);
+/* The child does not exist: a failure, except for a stop of one that did when it was selected. */
+void ph_job_settle_absent(struct ph_hub *, struct ph_job *, const char *id);
 /* In place of an outcome, for the remaining children of an aborted job. */
 void ph_job_skip(struct ph_hub *, struct ph_job *, const char *id);
 /* Right before these: the outcome is of this child, on this node. */

@@ -139,7 +139,17 @@ static int target(struct ph_hub *hub, enum ph_event_type type, struct ph_ids *id
 
 int ph_stop(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
 {
-    return target(hub, PH_EVENT_STOP, ids, 0, op);
+    return ph_hub_stop_selected(hub, ids, NULL, op);
+}
+
+int ph_hub_stop_selected(struct ph_hub *hub, struct ph_ids *ids, struct ph_id_set *missing,
+                         struct ph_op **op)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_STOP);
+    event->target.ids = *ids;
+    *ids = (struct ph_ids){0};
+    event->target.missing = missing;
+    return post_for(hub, event, ph_event_name(PH_EVENT_STOP), &event->target.ids, op);
 }
 
 int ph_restart(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)

@@ -151,6 +151,11 @@ struct ph_return {
 PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, struct ph_ids *, const struct ph_return *,
                                     struct ph_op **op);
 
+/* ph_stop for children that the caller has looked up. Only those in `missing`, which is moved, fail
+ * if they do not exist at their turn. The others have ended since, as was asked. */
+PH_MUST_CHECK int ph_hub_stop_selected(struct ph_hub *, struct ph_ids *, struct ph_id_set *missing,
+                                       struct ph_op **op);
+
 /* ph_unlock for one who had the lock at `taken_ms`: a later one with its name stays. */
 PH_MUST_CHECK int ph_hub_unlock_own(struct ph_hub *, const char *name, uint64_t taken_ms,
                                     struct ph_op **op);

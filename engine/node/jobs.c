@@ -480,7 +480,7 @@ static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
         return;
     }
     if (!child) {
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
+        ph_job_settle_absent(hub, job, id);
         return;
     }
     if (job->verb == PH_EVENT_SIGNAL) {
@@ -757,6 +757,8 @@ void ph_hub_on_target(struct ph_hub *hub, struct ph_event *event)
         event->target.recalled = NULL;
         job->may_return = event->target.may_return;
         event->target.may_return = NULL;
+        job->missing = event->target.missing;
+        event->target.missing = NULL;
     }
     size_t cursor = 0, length;
     const char *first = ph_ids_next(&job->ids, &cursor, &length);

@@ -23,21 +23,10 @@ enum {
 
 /* ---- Requests ----------------------------------------------------------------------------- */
 
-typedef int (*request_fn)(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
-
-static int request(struct ph_session *session, const struct ph_args *args, enum ph_target_past past,
-                   const char *type, request_fn fn)
+/* Keeps or awaits a request that was made with the result `rc`. */
+static int conclude(struct ph_session *session, const struct ph_args *args, int rc,
+                    struct ph_op *op, const char *type)
 {
-    struct ph_hub *hub;
-    struct ph_ids ids = {0};
-    struct ph_op *op = NULL;
-    int rc = ph_session_past_targets(session, args, past, &hub, &ids);
-    if (rc < 0)
-        return rc;
-    if (fn == ph_stop && session->place.configuration)
-        ph_configuration_prepare_stop(session->place.lines, session, &ids);
-    rc = fn(hub, &ids, ph_args_op(args, &op));
-    ph_ids_fini(&ids);
     int unkept = ph_session_keep(session, args, &op);
     if (unkept)
         return unkept;
@@ -359,10 +348,30 @@ int ph_command_start(struct ph_session *session, const struct ph_args *args)
 
 /* ---- stop, restart, signal ------------------------------------------------------------------ */
 
+static int stop(struct ph_session *session, const struct ph_args *args)
+{
+    struct ph_target target;
+    struct ph_ids ids = {0};
+    struct ph_id_set *missing = NULL;
+    struct ph_op *op = NULL;
+    int rc = ph_session_init_target(session, args, args->word_count, PH_PAST_NONE, &target);
+    if (rc < 0)
+        return rc;
+    rc = ph_target_ids_to_return(&target, false, &ids, &missing);
+    ph_target_fini(&target);
+    if (rc < 0)
+        return ph_session_refuse(session, NULL, rc, NULL);
+    if (session->place.configuration)
+        ph_configuration_prepare_stop(session->place.lines, session, &ids);
+    rc = ph_hub_stop_selected(session->hub, &ids, missing, ph_args_op(args, &op));
+    ph_ids_fini(&ids);
+    return conclude(session, args, rc, op, "stopped");
+}
+
 int ph_command_stop(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_status status = {0};
-    int rc = request(session, args, PH_PAST_NONE, "stopped", ph_stop);
+    int rc = stop(session, args);
     if (rc == 0 && !session->place.configuration) /* that may run before the first quorum */
         ph_status(session->hub, &status);
     if (status.partitioned)
@@ -388,7 +397,15 @@ int ph_command_restart(struct ph_session *session, const struct ph_args *args)
 
 int ph_command_forget(struct ph_session *session, const struct ph_args *args)
 {
-    return request(session, args, PH_PAST_ONLY, "forgotten", ph_forget);
+    struct ph_hub *hub;
+    struct ph_ids ids = {0};
+    struct ph_op *op = NULL;
+    int rc = ph_session_past_targets(session, args, PH_PAST_ONLY, &hub, &ids);
+    if (rc < 0)
+        return rc;
+    rc = ph_forget(hub, &ids, ph_args_op(args, &op));
+    ph_ids_fini(&ids);
+    return conclude(session, args, rc, op, "forgotten");
 }
 
 int ph_command_signal(struct ph_session *session, const struct ph_args *args)
