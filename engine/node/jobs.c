@@ -21,6 +21,7 @@
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
+#include "engine/node/job_late.h"
 #include "engine/node/job_lines.h"
 #include "engine/node/job_yield.h"
 #include "engine/spec/ids.h"
@@ -168,44 +169,6 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
 
 /* ---- One child ----------------------------------------------------------------------------- */
 
-/* Nobody may wait for the answer. A hub without links and journal would have lost the children with
- * its end anyway, and the lines of a configuration are applied again. */
-static void tell_dropped(struct ph_hub *hub, const struct ph_start_options *options, uint64_t count,
-                         const char *id, const char *why)
-{
-    if (hub->cluster && options->if_exists != PH_IF_EXISTS_KEEP)
-        ph_hub_record(hub, "start_dropped", "", 0, "%s; children not started: %llu, such as %s",
-                      why, (unsigned long long)count, id);
-}
-
-static const char *command_of(const struct ph_job *job)
-{
-    if (job->verb == PH_EVENT_PIN)
-        return *job->node ? "migrate" : "unpin";
-    return ph_event_name(job->verb);
-}
-
-/* The end has come before the child's turn. A request is reported once, with its last child. */
-static __attribute__((cold, noinline)) void leave_out(struct ph_hub *hub, struct ph_job *job,
-                                                      const char *id, const char *why)
-{
-    job->left_out++;
-    if (!job->walked || job->rolling_back)
-        return;
-    if (job->verb == PH_EVENT_START)
-        tell_dropped(hub, &job->options, job->failed + 1, id, why);
-    else if (hub->cluster)
-        ph_hub_record(hub, "request_dropped", "", job->cause,
-                      "%s: %s; children left out: %llu, such as %s", command_of(job), why,
-                      (unsigned long long)job->left_out, id);
-}
-
-static void refuse_late(struct ph_hub *hub, struct ph_job *job, const char *id, const char *why)
-{
-    leave_out(hub, job, id, why);
-    ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, why);
-}
-
 static bool gives_way(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
     const char *why = hub->jobs.notes ? ph_job_later_word(hub, job, id) : NULL;
@@ -275,7 +238,7 @@ static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, 
     struct ph_child *child = hub->cluster ? NULL : ph_registry_find_at(place);
     bool restores = job->rolling_back && hub->cluster; /* the former spec outlives this node */
     if (hub->stopping && !restores)
-        refuse_late(hub, job, id, "the hub is stopping");
+        ph_job_refuse_late(hub, job, id);
     else if (hub->cluster)
         ph_cluster_start_one(hub, job, place, id, length);
     else if (child)
@@ -546,22 +509,13 @@ static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *le
     return id;
 }
 
-static const char has_left[] = "this node has left before its turn: ask another one";
-
-static void skip_one(struct ph_hub *hub, struct ph_job *job, const char *id)
-{
-    if (job->cut_off || hub->stopping)
-        leave_out(hub, job, id, job->cut_off ? has_left : "the hub is stopping");
-    ph_job_skip(hub, job, id);
-}
-
 /* True: the pin stands, whatever the outcome. */
 static bool pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *target,
                     struct ph_entry *entry, const char *id)
 {
     const char *why = ph_job_word_against_pin(hub, job, target, entry);
     if (job->cut_off)
-        refuse_late(hub, job, id, has_left);
+        ph_job_refuse_late(hub, job, id);
     else if (why)
         ph_job_pass_over(hub, job, id, why);
     else
@@ -588,9 +542,9 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
     if (job->specs && (job->known || job->verb == PH_EVENT_RESTART))
         job->recalled = job->specs->list[job->specs->next++];
     if (job->aborted)
-        skip_one(hub, job, id);
+        ph_job_skip_rest(hub, job, id);
     else if (job->cut_off)
-        refuse_late(hub, job, id, has_left);
+        ph_job_refuse_late(hub, job, id);
     else if (job->verb == PH_EVENT_START && job->known)
         start_known(hub, job, id, length);
     else if (job->verb == PH_EVENT_START && job->specs)
@@ -728,15 +682,6 @@ void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
                                count == 1 ? "child" : "children");
     fire_with_ids(hub, PH_HOOK_PRE_CHILDREN_START, count, &job->ids);
     begin_job(hub, job);
-}
-
-void ph_hub_drop_held_start(struct ph_hub *hub, const struct ph_event *event)
-{
-    size_t cursor = 0;
-    const char *first = ph_ids_next(&event->start.ids, &cursor, NULL);
-    if (first)
-        tell_dropped(hub, &event->start.options, event->start.ids.count, first,
-                     "a lock has held it until the end");
 }
 
 void ph_hub_on_target(struct ph_hub *hub, struct ph_event *event)

@@ -13,8 +13,6 @@ bool ph_hub_jobs_runnable(const struct ph_hub *);
 void ph_hub_jobs_run(struct ph_hub *); /* one slice of the next job */
 void ph_hub_jobs_end(struct ph_hub *); /* at the end of a step: completes the jobs that are done */
 void ph_hub_stop_all(struct ph_hub *);
-/* Reports a start that is still behind the gate when the hub has ended. */
-void ph_hub_drop_held_start(struct ph_hub *, const struct ph_event *);
 void ph_hub_jobs_fini(struct ph_hub *);
 
 bool ph_hub_jobs_active(const struct ph_hub *);

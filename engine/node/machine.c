@@ -26,6 +26,7 @@
 #include "engine/hub/role.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
+#include "engine/node/job_late.h"
 #include "engine/node/jobs.h"
 #include "engine/spec/spec.h"
 #include "engine/strategy/strategy.h"
