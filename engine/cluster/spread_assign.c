@@ -6,9 +6,21 @@
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
 
+enum verdict { UNASKED, ALLOWED, BARRED };
+
+/* What was last read from the names and labels of the nodes. Most children have the same rules, and
+ * reading the texts for each would take most of the time. */
+struct findings {
+    const struct ph_spec *ruled;      /* a spec with the rules that `verdicts` are about */
+    uint8_t verdicts[PH_MEMBERS_MAX]; /* by slot */
+    const char *label;                /* the one that `keys` are about */
+    uint64_t keys[PH_OWNERS_MAX];     /* hashes of its values */
+};
+
 /* One group while it is divided. Nodes are counted as in `members->owners`. */
 struct division {
     const struct ph_members *members;
+    struct findings *findings;
     struct ph_spread_child *children;
     size_t count;
     struct ph_domain domains[PH_OWNERS_MAX];
@@ -82,16 +94,38 @@ static struct ph_domain *find_domain(struct division *division, uint64_t key, ui
     for (uint32_t i = 0; i < division->domain_count; i++)
         if (division->domains[i].key == key)
             return &division->domains[i];
+    division->loads[division->domain_count] = division->stuck[division->domain_count] = 0;
     division->domains[division->domain_count] =
         (struct ph_domain){.node = ph_members_candidate(division->members, slot), .key = key};
     return &division->domains[division->domain_count++];
+}
+
+static bool is_same_text(const char *a, const char *b)
+{
+    return a == b || (a && b && strcmp(a, b) == 0);
+}
+
+static bool rules_allow(const struct division *division, const struct ph_spec *spec, uint16_t slot)
+{
+    struct findings *findings = division->findings;
+    const struct ph_spec *ruled = findings->ruled;
+    if (ruled != spec &&
+        !(ruled && is_same_text(ruled->on, spec->on) && is_same_text(ruled->not_on, spec->not_on)))
+        memset(findings->verdicts, UNASKED, division->members->count);
+    findings->ruled = spec;
+    if (findings->verdicts[slot] == UNASKED)
+        findings->verdicts[slot] =
+            ph_member_may_run(&division->members->list[slot], spec, NULL) ? ALLOWED : BARRED;
+    return findings->verdicts[slot] == ALLOWED;
 }
 
 static bool may_have(const struct division *division, const struct ph_spread_child *child,
                      uint16_t slot)
 {
     return slot != PH_NO_MEMBER && division->domain_of[slot] &&
-           ph_member_may_run(&division->members->list[slot], child->spec, child->entry);
+           rules_allow(division, child->spec, slot) &&
+           !(ph_entry_first_unfit_rcu(child->entry) &&
+             ph_entry_is_unfit_on(child->entry, division->members->list[slot].name_hash));
 }
 
 static bool is_of_use(const struct division *division, uint16_t slot)
@@ -102,17 +136,31 @@ static bool is_of_use(const struct division *division, uint16_t slot)
     return false;
 }
 
-/* Nodes without the label are one domain. Domains of a label have equal weights. */
+/* Nodes without the label are one domain. */
+static void hash_values(const struct ph_members *members, const char *label,
+                        struct findings *findings)
+{
+    findings->label = label;
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        size_t length = 0;
+        const char *value =
+            ph_traits_find(&members->list[members->owner_slot[i]].traits, label, &length);
+        findings->keys[i] = ph_name_hash(value ? value : "", length);
+    }
+}
+
+/* Domains of a label have equal weights. */
 static void list_domains(struct division *division)
 {
     const struct ph_members *members = division->members;
     const char *label = ph_spread_label(division->children->spec->spread);
+    if (label && !is_same_text(label, division->findings->label))
+        hash_values(members, label, division->findings);
+    division->domain_count = 0;
     for (uint32_t i = 0; i < members->owners.count; i++) {
         uint16_t slot = members->owner_slot[i];
         const struct ph_member_info *info = &members->list[slot];
-        size_t length = 0;
-        const char *value = label ? ph_traits_find(&info->traits, label, &length) : NULL;
-        uint64_t key = label ? ph_name_hash(value ? value : "", length) : info->name_hash;
+        uint64_t key = label ? division->findings->keys[i] : info->name_hash;
         struct ph_domain *domain =
             find_domain(division, ph_mix(key, division->children->group), slot);
         division->domain_of[slot] = domain;
@@ -209,20 +257,22 @@ static void keep_or_place(struct division *division, bool bound)
         relieve(division, bound);
 }
 
-static void divide(const struct ph_members *members, struct ph_spread_child *children, size_t count)
+static void divide(struct division *division)
 {
-    struct division division = {.members = members, .children = children, .count = count};
-    list_domains(&division);
+    struct ph_spread_child *children = division->children;
+    size_t count = division->count;
+    list_domains(division);
     for (size_t i = 0; i < count; i++) {
         uint16_t holder = children[i].holder;
-        children[i].holder = may_have(&division, &children[i], holder) ? holder : PH_NO_MEMBER;
+        children[i].holder = may_have(division, &children[i], holder) ? holder : PH_NO_MEMBER;
         if (children[i].holder != PH_NO_MEMBER)
-            division.domain_of[holder]->held++;
-        assign(&division, &children[i], pinned_slot(&division, &children[i]));
+            division->domain_of[holder]->held++;
+        assign(division, &children[i], pinned_slot(division, &children[i]));
     }
-    members->placer.set_quotas(division.domains, division.domain_count, (uint32_t)count);
-    keep_or_place(&division, true);
-    keep_or_place(&division, false);
+    division->members->placer.set_quotas(division->domains, division->domain_count,
+                                         (uint32_t)count);
+    keep_or_place(division, true);
+    keep_or_place(division, false);
 }
 
 static bool moves_any(const struct ph_spread_child *children, size_t count)
@@ -235,11 +285,13 @@ static bool moves_any(const struct ph_spread_child *children, size_t count)
 
 /* No child makes room for new ones if the group is at rest once those have begun. The result is
  * otherwise that of the first division, which is all that older members know (spread.h). */
-static void divide_sparingly(const struct ph_members *members, struct ph_spread_child *children,
+static void divide_sparingly(struct division *division, struct ph_spread_child *children,
                              size_t count)
 {
     bool has_new = false;
-    divide(members, children, count);
+    division->children = children;
+    division->count = count;
+    divide(division);
     if (!moves_any(children, count))
         return;
     for (size_t i = 0; i < count; i++) {
@@ -251,7 +303,7 @@ static void divide_sparingly(const struct ph_members *members, struct ph_spread_
     }
     if (!has_new)
         return;
-    divide(members, children, count);
+    divide(division);
     if (!moves_any(children, count))
         return;
     for (size_t i = 0; i < count; i++)
@@ -271,9 +323,11 @@ void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *
             ph_replica_keeps_primary_rcu(members, children[i].entry, children[i].holder);
     }
     qsort(children, count, sizeof *children, compare);
+    struct findings findings = {0};
+    struct division division = {.members = members, .findings = &findings};
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && children[end].group == children[first].group)
             end++;
-        divide_sparingly(members, children + first, end - first);
+        divide_sparingly(&division, children + first, end - first);
     }
 }
