@@ -396,6 +396,24 @@ static void group_spreads_over_zones(void **state)
     fc_destroy(c);
 }
 
+/* What is found out about the nodes for one group does not count for another. */
+static void groups_have_their_own_rules_and_labels(void **state)
+{
+    (void)state;
+    static const char *const places[] = {"zone=a,rack=1", "zone=a,rack=2", "zone=b,rack=2"};
+    struct fake_cluster *c = fc_create(0, "");
+    for (unsigned node = 0; node < 3; node++) {
+        assert_int_equal(ph_traits_set(&c->traits[node], 1, places[node], NULL), 0);
+        begin(c, node);
+    }
+    fc_settle(c);
+    (void)fake_start(fc_hub(c, 0), "r[1..60]", "spread=label:rack on=n1,n2");
+    start(c, "s[1..60]", "spread=label:zone on=n2,n3");
+    assert_loads(c, "r", 60, "30 30 0 0");
+    assert_loads(c, "s", 60, "0 30 30 0");
+    fc_destroy(c);
+}
+
 /* Pinned children count, and the others make room for them. */
 static void pins_count_in_an_even_hub(void **state)
 {
@@ -755,6 +773,7 @@ int main(void)
         cmocka_unit_test(even_distribution_moves_the_least),
         cmocka_unit_test(single_starts_spread_evenly),
         cmocka_unit_test(group_spreads_over_zones),
+        cmocka_unit_test(groups_have_their_own_rules_and_labels),
         cmocka_unit_test(pins_count_in_an_even_hub),
         cmocka_unit_test(restart_in_place_spreads_anew),
         cmocka_unit_test(restart_moves_nothing_where_rules_bind_the_youngest),
