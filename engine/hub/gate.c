@@ -37,6 +37,8 @@ static void hold(struct ph_gate *gate, struct ph_gated *event, uint64_t now_ms)
     gate->held_last = &event->next;
     if (passed_all)
         gate->cursor = gate->held_last; /* the new event is below the level, too */
+    if (!gate->held_count || event->priority > gate->held_top)
+        gate->held_top = event->priority;
     gate->held_count++;
     gate->held_total++;
     gate->refused_in_a_row = 0;
@@ -90,8 +92,8 @@ enum ph_gate_verdict ph_gate_admit(struct ph_gate *gate, struct ph_gated *event,
 
 struct ph_gated *ph_gate_next(struct ph_gate *gate)
 {
-    /* Events before the cursor were below the level when they were looked at. When the level falls,
-     * recompute moves the cursor back to the start. */
+    /* Events before the cursor were below the level when they were looked at. When the level falls
+     * so far that one may pass, recompute moves the cursor back to the start. */
     for (; *gate->cursor; gate->cursor = &(*gate->cursor)->next) {
         if ((*gate->cursor)->priority >= gate->level)
             return take(gate, gate->cursor);
@@ -126,7 +128,7 @@ static void recompute(struct ph_gate *gate)
             gate->level = lock->level;
         gate->discard = gate->discard || lock->discard;
     }
-    if (gate->level < before)
+    if (gate->level < before && gate->level <= gate->held_top)
         gate->cursor = &gate->held_first;
 }
 

@@ -66,6 +66,7 @@ struct ph_gate {
     struct ph_gated **cursor; /* where ph_gate_next continues; all before it are below the level */
     struct ph_gated *sought;  /* the last result of ph_gate_seek while it is held, or NULL */
     uint32_t held_count;
+    uint8_t held_top; /* no held event has a higher priority */
     uint64_t held_total, discarded, refused, expired;
     uint64_t refused_in_a_row; /* since an event was last held */
     bool discard_told;         /* the hub has recorded a discarded request since the last lock */

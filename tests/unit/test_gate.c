@@ -587,6 +587,18 @@ static void seek_goes_on_after_a_release(void **state)
     assert_ptr_equal(ph_gate_seek(gate, 0), &events[0]);
 }
 
+/* A search of all held events takes a millisecond, so there is none while they all stay held. */
+static void lock_above_another_ends_without_a_search(void **state)
+{
+    struct fixture *fixture = *state;
+    struct ph_gate *gate = &fixture->gate;
+    lock(gate, "low", 5, PH_NEVER);
+    fixture->events[0].priority = 4;
+    assert_int_equal(ph_gate_admit(gate, &fixture->events[0], 0), PH_GATE_HELD);
+    assert_true(ph_gate_unlock(gate, lock(gate, "high", 10, PH_NEVER)));
+    assert_false(ph_gate_releasing(gate));
+}
+
 int main(void)
 {
 #define GATE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -607,6 +619,7 @@ int main(void)
         GATE_TEST(lock_names_are_unique),
         GATE_TEST(holder_is_the_longest_lock_at_the_level),
         GATE_TEST(seek_goes_on_after_a_release),
+        GATE_TEST(lock_above_another_ends_without_a_search),
         GATE_TEST(take_all_empties_a_locked_gate),
         cmocka_unit_test(gate_agrees_with_a_naive_model),
     };
