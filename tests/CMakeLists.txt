@@ -270,6 +270,7 @@ ph_test(unit past ph_fakehub)
 ph_test(unit hooks ph_fakehub)
 ph_test(unit hook_alter ph_fakehub)
 ph_test(unit hook_batches ph_fakehub)
+ph_test(unit hook_order ph_fakehub)
 ph_test(torture registry ph_engine)
 ph_test(torture sched ph_engine)
 

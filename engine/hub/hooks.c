@@ -210,6 +210,10 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
  * unless it is late again and again, or does not end in another timeout. */
 static void alter_late(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
+    if (handler->spared) { /* the rest of its batch does not wait for the answer */
+        handler->offered = 1;
+        ph_hooks_release_soon(hub);
+    }
     if (ph_hook_is_stuck(handler) || handler->removing)
         ph_hook_alter_skip(hub, handler);
     else
