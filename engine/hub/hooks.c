@@ -126,10 +126,9 @@ static void review_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
 /* Passes on what waits for the handler no longer, or a part of it and the rest later. */
 static void pass_on(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
-    if (ph_wheel_is_armed(&handler->passing.timer))
-        return;
     unsigned most = ph_hub_slice(hub, PASSED_PER_STEP);
-    if (ph_hook_pass_on(hub, handler, most) || ph_hook_alter_pass_on(hub, handler, most)) {
+    bool left = ph_hook_pass_on(hub, handler, most) || ph_hook_alter_pass_on(hub, handler, most);
+    if (left && !ph_wheel_is_armed(&handler->passing.timer)) {
         hub->hooks.busy++;
         ph_wheel_add(&hub->wheel, &handler->passing.timer, hub->now_ms + 1);
     }

@@ -222,7 +222,7 @@ static const struct ph_hook_handler *make_long_backlog(struct fake_hub *fake)
 /* The handler has only a part of the backlog yet. It gets all, and later notes after it. */
 static void assert_passed_in_parts(struct fake_hub *fake, const struct ph_hook_handler *last)
 {
-    assert_in_range(last->waiting, 1, LONG / 4);
+    assert_in_range(last->waiting, 1, LONG / 3);
     add_notes(fake, LONG, 3);
     fake_advance(fake, PASSED_MS);
     assert_int_equal(last->waiting, LONG + 3);
@@ -264,6 +264,30 @@ static void removal_waits_until_all_is_passed_on(void **state)
     assert_int_equal(fake->hub.hooks.busy, 0);
 }
 
+/* Otherwise events that come faster than the timer's parts would pile up. */
+static void each_answer_passes_a_part_on(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_hook_handler *last = make_long_backlog(fake);
+    fake_advance(fake, TIMEOUT_MS);
+    uint32_t before = last->waiting;
+    answer(fake, handler_of(fake, "first")->number, 1, 0, false);
+    assert_in_range(last->waiting, before + PH_HOOK_BATCH_MAX, LONG / 3);
+}
+
+/* The hub does not wait for the parts beyond its time for hooks, and counts what is left. */
+static void hub_ends_amid_the_parts(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "note", "first", 1, PH_HOOKS_END_MS - 1);
+    fake_hook_add(fake, "note", "last", 0, 0);
+    add_notes(fake, 0, LONG);
+    struct ph_op *end = fake_shutdown(fake);
+    fake_advance(fake, PH_HOOKS_END_MS);
+    assert_int_equal(fake_code(end), 0);
+    assert_int_equal(handler_of(fake, "last")->dropped, LONG - 1);
+}
+
 /* The children behind a late alter call start in several steps, and each is counted once. */
 static void children_leave_a_late_handler_in_parts(void **state)
 {
@@ -295,6 +319,8 @@ int main(void)
         NARRATIVE(late_handler_passes_its_backlog_on_in_parts),
         NARRATIVE(removed_handler_passes_its_backlog_on_in_parts),
         NARRATIVE(removal_waits_until_all_is_passed_on),
+        NARRATIVE(each_answer_passes_a_part_on),
+        NARRATIVE(hub_ends_amid_the_parts),
         NARRATIVE(children_leave_a_late_handler_in_parts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
