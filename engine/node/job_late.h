@@ -10,7 +10,7 @@
 /* The child fails, because the end has come before its turn. */
 __attribute__((cold)) void ph_job_refuse_late(struct ph_hub *, struct ph_job *, const char *id);
 
-/* Skips a child of an aborted job. That is reported if the end is the cause. */
+/* Skips a child of an aborted job. That is reported if the end has come by then. */
 void ph_job_skip_rest(struct ph_hub *, struct ph_job *, const char *id);
 
 /* Reports a start that is still behind the gate when the hub has ended. */

@@ -461,6 +461,7 @@ static void check_stopped(struct ph_hub *hub)
         ph_mail_end(hub);
     }
     ph_hub_jobs_end(hub); /* again: those that are not durable fail now */
+    ph_wheel_cancel(&hub->wheel, &hub->past.trimming.timer);
     ph_wheel_cancel(&hub->wheel, &hub->shutdown_timer.timer);
     ph_hub_finish_op(hub, hub->shutdown, 0, NULL);
     hub->shutdown = NULL;
