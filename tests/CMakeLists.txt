@@ -372,6 +372,7 @@ ph_test(cluster acknowledged ph_fakecluster)
 ph_test(cluster slow_children ph_fakecluster)
 ph_test(cluster batches ph_fakecluster)
 ph_test(cluster overtaking ph_fakecluster)
+ph_test(cluster outcome_nodes ph_fakecluster)
 ph_test(cluster redistribution ph_ipc ph_fakecluster)
 ph_test(cluster random ph_fakecluster)
 

@@ -223,6 +223,13 @@ static void stop_again_or_fail(struct ph_hub *hub, struct ph_pending *pending)
     pending->token = entry->clock;
 }
 
+void ph_cluster_stops_follow(const struct ph_entry *entry, uint16_t member, uint64_t epoch)
+{
+    for (struct ph_pending *at = ph_entry_more(entry)->pending; at; at = at->next)
+        if (at->verb == PH_EVENT_STOP && epoch > at->epoch)
+            at->member = member;
+}
+
 /* No node has the child of a stop. An intent that is still on its way must not start it again. */
 static void settle_stopped(struct ph_hub *hub, struct ph_pending *pending)
 {
@@ -563,6 +570,16 @@ static void follow(struct ph_hub *hub, struct ph_pending *pending)
                    pending->entry, pending->token);
 }
 
+/* For the result. A node that has handed the child on answers when that runs on the next one, whose
+ * row may come later. */
+static uint16_t node_of_success(struct ph_hub *hub, const struct ph_entry *entry,
+                                const struct ph_member *answerer)
+{
+    if (!ph_pending_arrives_unseen(hub, entry))
+        return answerer->slot;
+    return ph_member_by_hash(hub->cluster, ph_entry_rare(entry)->moved_to)->slot;
+}
+
 void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     uint32_t count = ph_unpack_array(frame, PH_REQUESTS_MAX);
@@ -592,7 +609,7 @@ void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, stru
         else if (code == 0 && is_overtaken(pending))
             ph_cluster_settle(hub, pending->entry);
         else {
-            pending->member = member->slot; /* for the result: it has failed or ended there */
+            pending->member = code ? member->slot : node_of_success(hub, pending->entry, member);
             settle(hub, pending, outcome, code, text);
         }
     }

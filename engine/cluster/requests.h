@@ -43,7 +43,9 @@ struct ph_pending {
 /* The entry's intent or placements have changed: completes the requests that waited for that. */
 void ph_cluster_settle(struct ph_hub *, struct ph_entry *);
 void ph_cluster_settle_by(struct ph_hub *, struct ph_entry *,
-                          struct ph_survey);                     /* if that is known */
+                          struct ph_survey); /* if that is known */
+/* The newest instance of a child that is not wanted is on that member, or has ended there. */
+void ph_cluster_stops_follow(const struct ph_entry *, uint16_t member, uint64_t epoch);
 void ph_cluster_requests_lost(struct ph_hub *, uint16_t member); /* the member has left the view */
 /* The session has ended: requests to that member, and their answers, may be lost. */
 void ph_cluster_session_lost(struct ph_hub *, uint16_t member);

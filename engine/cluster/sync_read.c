@@ -119,6 +119,8 @@ static bool note_instance(struct ph_hub *hub, struct ph_member *member, struct p
                           const uint64_t *numbers, const struct ph_placed *placed)
 {
     ph_entry_saw(entry, placed->epoch);
+    if (!ph_entry_spec_rcu(entry) && placed->epoch == entry->seen_epoch)
+        ph_cluster_stops_follow(entry, member->slot, placed->epoch);
     bool awaited = note_arrival(member, entry, placed->epoch);
     if (placed->state == PH_STATES && numbers[PH_ROW_MOVED_TO])
         note_departure(hub, entry, numbers);

@@ -203,7 +203,8 @@ struct ph_job *ph_super_take_start(struct ph_child *child)
 static void settle_job(struct ph_hub *hub, struct ph_job *job, const struct ph_child *child,
                        enum ph_outcome outcome, int code, const char *text)
 {
-    ph_job_place_here(job, child);
+    if (ph_child_state(child) != PH_STATE_MOVING) /* otherwise it may be on its target already */
+        ph_job_place_here(job, child);
     ph_job_settle(hub, job, child->id, outcome, code, text);
 }
 

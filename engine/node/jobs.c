@@ -618,17 +618,19 @@ void ph_hub_jobs_run(struct ph_hub *hub)
 
 /* ---- Requests ------------------------------------------------------------------------------ */
 
-/* For outcomes that are known at once, such as that the child exists already. */
+/* For outcomes that are known at once, such as that the child exists already, and for children that
+ * are being moved. */
 static void locate(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
     size_t length = strlen(id);
     const struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
     const struct ph_entry *entry =
         hub->cluster ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
-    if (child && !ph_cluster_child_is_standby(child))
+    bool here = child && !ph_cluster_child_is_standby(child);
+    if (here && ph_child_state(child) != PH_STATE_MOVING)
         ph_job_place_here(job, child);
     else if (entry)
-        ph_job_place_entry(hub, job, entry, PH_NO_MEMBER);
+        ph_job_place_entry(hub, job, entry, here ? 0 : PH_NO_MEMBER);
 }
 
 /* Starts a new job. One without ids has already ended. */
