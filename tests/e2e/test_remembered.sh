@@ -83,12 +83,14 @@ expect_code 0 on first reload 'stop once'
 expect_code 0 on second 'wait count = 0' reload 'assert count = 0'
 
 # A child that ends between its selection and its turn is no failure of `stop`. An unknown id is one.
+mkfifo "$DIR/end"
+exec {END}<>"$DIR/end"
 node alone
 node linked --listen 'tcp://127.0.0.1:*'
 for name in alone linked; do
-    expect_code 0 on $name 'start stays module=counter' "start ends restart=temporary -- sh -c 'read -r _ <$DIR/go'" \
+    expect_code 0 on $name 'start stays module=counter' "start ends restart=temporary -- sh -c 'read -r _ <$DIR/end'" \
         'lock priority=11' 'stop all wait=no request=all' 'stop ends never wait=no request=named'
-    echo >&"$GO"
+    echo >&"$END"
     expect_code 0 on $name 'wait count(ends) = 0 and child ends state = done' 'unlock name=all' 'result all'
     has '^ends.same' "$DIR/out"
     has '^stays.changed' "$DIR/out"
