@@ -147,9 +147,9 @@ static unsigned release_waiting(struct ph_hub *hub, struct ph_hook_handler *hand
 static void release_running(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_waiting *call = handler->line.first;
-    if (handler->late || call->went_on || !ph_hook_is_needless(call))
+    if (handler->late || call->child_left || !ph_hook_is_needless(call))
         return;
-    call->went_on = true;
+    call->child_left = true;
     hub->hooks.altered(hub, call->child, NULL);
 }
 

@@ -273,13 +273,13 @@ static void tell(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_
         ph_fifo_put(&handler->onward.events, news);
         if (!handler->late && !handler->removing)
             return;
-        ph_hook_release(handler, NULL);
+        ph_hook_release_onward(handler, NULL);
         news = take_onward(handler);
     }
     put_news(news);
 }
 
-void ph_hook_release(struct ph_hook_handler *handler, const struct ph_hook_waiting *call)
+void ph_hook_release_onward(struct ph_hook_handler *handler, const struct ph_hook_waiting *call)
 {
     struct ph_hook_onward *onward = &handler->onward;
     uint64_t until = call ? call->onward : onward->passed + onward->events.count;
@@ -390,7 +390,7 @@ static void give_up(struct ph_hub *hub, struct ph_hook_handler *handler)
     ph_hook_let_go(hub, handler);
     hub->hooks.busy -= ph_wheel_is_armed(&handler->passing.timer);
     ph_wheel_cancel(&hub->wheel, &handler->passing.timer);
-    ph_hook_release(handler, NULL);
+    ph_hook_release_onward(handler, NULL);
     ph_hook_pass_on(hub, handler, UINT64_MAX);
     while ((call = ph_hook_line_take(&handler->line))) {
         if (!handler->offered)

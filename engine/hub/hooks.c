@@ -148,7 +148,7 @@ static void end_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct
     struct ph_hook_waiting *call = ph_hook_line_take(&handler->line);
     handler->waiting--;
     hub->hooks.busy--;
-    if (call->child && !handler->late && !call->went_on) {
+    if (call->child && !handler->late && !call->child_left) {
         if (altered && ph_hook_alter_check(hub, handler, altered, call->child))
             altered->asked = ph_spec_get(ph_spec_asked(call->spec));
         else
@@ -193,7 +193,7 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     ph_wheel_cancel(&hub->wheel, &handler->deadline.timer);
     ph_hook_let_go(hub, handler);
     end_calls(hub, handler, event); /* a child that starts again meanwhile joins the line */
-    ph_hook_release(handler, handler->line.first);
+    ph_hook_release_onward(handler, handler->line.first);
     pass_on(hub, handler);
     handler->offered = 0;
     handler->misses = handler->late ? handler->misses : 0;
@@ -241,12 +241,12 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (handler->misses < PH_HOOK_MISSES_MAX)
         handler->misses++;
     if (call->child) {
-        if (!call->went_on)
+        if (!call->child_left)
             ph_hook_alter_next(hub, handler, call->child, ph_spec_get(call->spec));
         alter_late(hub, handler);
         return;
     }
-    ph_hook_release(handler, NULL);
+    ph_hook_release_onward(handler, NULL);
     pass_on(hub, handler);
 }
 
@@ -345,7 +345,7 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
         ph_hook_alter_skip(hub, handler);
     else if (handler->offered && handler->exec) /* a C function gets all events that wait for it */
         ph_hook_lose_waiting(hub, handler);
-    ph_hook_release(handler, NULL);
+    ph_hook_release_onward(handler, NULL);
     pass_on(hub, handler);
     review_removal(hub, handler);
 }

@@ -58,8 +58,7 @@ struct ph_hook_line {
     struct ph_hook_waiting *first, **last;
 };
 
-/* The events of a handler that the next ones have yet to get, in order. They are numbered from 0.
- */
+/* The events of a handler that the next ones have yet to get, in order and numbered from 0. */
 struct ph_hook_onward {
     struct ph_fifo events; /* struct ph_hook_news */
     uint64_t passed;       /* number of the first of them */

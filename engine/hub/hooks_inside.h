@@ -32,7 +32,7 @@ struct ph_hook_waiting {
     struct ph_hook_waiting *next;
     struct ph_hook_news *news;
     uint64_t onward;        /* the events before this number in `onward` are older than the call */
-    bool went_on;           /* `child` is void */
+    bool child_left;        /* it has ended without the answer, so `child` is void */
     struct ph_child *child; /* alter call: the child that waits for its spec … */
     struct ph_spec *spec;   /* … and the spec as the previous handlers have altered it */
 };
@@ -63,7 +63,7 @@ void ph_hook_hasten_needless(struct ph_hook_line *, struct ph_hook_waiting **fro
 /* Runs the first call of the handler's line, or a batch. */
 void ph_hook_run_first(struct ph_hub *, struct ph_hook_handler *);
 /* Lets the next handlers have the events that are older than that call. NULL: all events. */
-void ph_hook_release(struct ph_hook_handler *, const struct ph_hook_waiting *);
+void ph_hook_release_onward(struct ph_hook_handler *, const struct ph_hook_waiting *);
 /* Tells them of at most so many of those. Returns true if some are left. */
 bool ph_hook_pass_on(struct ph_hub *, struct ph_hook_handler *, uint64_t most);
 void ph_hook_onward_fini(struct ph_hook_onward *);

@@ -90,7 +90,7 @@ struct ph_job {
     bool aborted;       /* a rolling restart has failed: the remaining ids are skipped */
     bool cut_off;       /* the remaining ids fail, and nothing is rolled back */
     uint32_t at_a_time; /* of a restart: so many are under way, and a failure is the end; 0: no */
-    size_t turns;       /* with `at_a_time`: the ids before the cursor */
+    size_t turns;       /* children that it has begun with */
     bool has_started;   /* a restart has started a stopped child */
     int signal;
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */

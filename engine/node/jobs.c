@@ -501,8 +501,7 @@ static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *le
     if (!id)
         return NULL;
     job->under_way++;
-    if (job->at_a_time)
-        job->turns++;
+    job->turns++;
     if (job->walked || job->at_a_time || job->pause_count ||
         job->under_way >= ph_hub_slice(hub, PH_JOB_WINDOW))
         ph_job_relink(hub, job); /* nothing else can make it wait */

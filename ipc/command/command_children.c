@@ -255,8 +255,8 @@ static int select_up(struct ph_session *session, const struct ph_args *args, str
     if (rc < 0)
         return rc;
     bool only_one = target.ids.count == 1 && !target.matcher_count && !args->expr;
-    rc = ph_target_ids_to_return(&target, how->verb == PH_EVENT_START || only_one, ids,
-                                 &how->may_return);
+    rc = ph_target_ids_and_absent(&target, how->verb == PH_EVENT_START || only_one, ids,
+                                  &how->may_return);
     ph_target_fini(&target);
     return rc < 0 ? ph_session_refuse(session, NULL, rc, NULL) : 0;
 }
@@ -357,7 +357,7 @@ static int stop(struct ph_session *session, const struct ph_args *args)
     int rc = ph_session_init_target(session, args, args->word_count, PH_PAST_NONE, &target);
     if (rc < 0)
         return rc;
-    rc = ph_target_ids_to_return(&target, false, &ids, &missing);
+    rc = ph_target_ids_and_absent(&target, false, &ids, &missing);
     ph_target_fini(&target);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, NULL);

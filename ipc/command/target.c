@@ -452,11 +452,11 @@ int ph_target_ids(const struct ph_target *target, struct ph_ids *ids)
     return select_ids(target, ids, NULL);
 }
 
-int ph_target_ids_to_return(const struct ph_target *target, bool named_return, struct ph_ids *ids,
-                            struct ph_id_set **may_return)
+int ph_target_ids_and_absent(const struct ph_target *target, bool named_return, struct ph_ids *ids,
+                             struct ph_id_set **absent)
 {
     if (named_return && !target->matcher_count) {
-        *may_return = NULL;
+        *absent = NULL;
         return ph_target_ids(target, ids);
     }
     struct ph_ids returning = {0};
@@ -466,7 +466,7 @@ int ph_target_ids_to_return(const struct ph_target *target, bool named_return, s
     if (rc == 0)
         rc = select_ids(target, ids, &returning);
     if (rc == 0)
-        *may_return = ph_id_set_create(&returning);
+        *absent = ph_id_set_create(&returning);
     ph_ids_fini(&returning);
     return rc;
 }

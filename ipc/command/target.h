@@ -64,10 +64,10 @@ size_t ph_target_add_stopping(const struct ph_target *, const struct ph_ids *ear
 /* The selected ids in natural order. They include named ids that do not exist, because the request
  * reports each of them as not found. */
 PH_MUST_CHECK int ph_target_ids(const struct ph_target *, struct ph_ids *ids);
-/* The same for a request that has to know who was absent when it was made. `*may_return` has those
+/* The same for a request that has to know who was absent when it was made. `*absent` has those
  * that do not run now, and with `named_return` all that are named: see struct ph_return. */
-PH_MUST_CHECK int ph_target_ids_to_return(const struct ph_target *, bool named_return,
-                                          struct ph_ids *ids, struct ph_id_set **may_return);
+PH_MUST_CHECK int ph_target_ids_and_absent(const struct ph_target *, bool named_return,
+                                           struct ph_ids *ids, struct ph_id_set **absent);
 
 /* Compares in natural order: w-2 < w-10. Only equal texts are equal. */
 int ph_natural_compare(const char *a, const char *b);
