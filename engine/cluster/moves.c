@@ -270,13 +270,12 @@ static bool settle_lost(struct ph_hub *hub, struct ph_transfer *move)
     return true;
 }
 
-/* The CANCEL for a standby instance may have been lost with a session. Without replicas the next
- * offer ends the instance; with them the source would wait for a replica in its place. */
+/* The CANCEL for a standby instance may have been lost with a session. A source that still wants
+ * the move hears that the instance has ended, and begins again. */
 static bool is_forgotten_standby(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     uint32_t session = ph_member_session(hub->cluster->members[move->member]);
-    return ph_move_is_standby(move->entry) && session && move->asked_session != session &&
-           ph_hub_replicates(hub, ph_entry_spec_rcu(move->entry));
+    return ph_move_is_standby(move->entry) && session && move->asked_session != session;
 }
 
 /* Returns whether the move has changed. */

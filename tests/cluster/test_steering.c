@@ -289,6 +289,27 @@ static void forgotten_standby_does_not_hold_up_the_next_move(void **state)
     fc_destroy(c);
 }
 
+/* No further offer comes that would end it. */
+static void forgotten_standby_ends_in_the_next_session(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    fc_start_one(c, id);
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    (void)fc_pin(c, SOURCE, id, "n2");
+    fc_run(c, 100);
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n1"), 100), 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_local(c, TARGET), 1);
+    fc_break(c, SOURCE, TARGET);
+    fc_run(c, 1000);
+    assert_int_equal(fc_local(c, TARGET), 0);
+    assert_int_equal(fc_where(c, id), SOURCE);
+    fc_destroy(c);
+}
+
 /* A move is listed once: by its source, or by the target if the source cannot know it. */
 static void target_lists_the_moves_off_a_restarted_node(void **state)
 {
@@ -347,6 +368,7 @@ int main(void)
         cmocka_unit_test(pins_in_quick_succession_try_once),
         cmocka_unit_test(drain_does_not_fail_a_replacement_by_a_job),
         cmocka_unit_test(forgotten_standby_does_not_hold_up_the_next_move),
+        cmocka_unit_test(forgotten_standby_ends_in_the_next_session),
         cmocka_unit_test(target_lists_the_moves_off_a_restarted_node),
         cmocka_unit_test(abort_leaves_a_child_alone_that_has_just_arrived),
     };
