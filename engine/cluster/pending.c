@@ -379,7 +379,9 @@ void ph_cluster_settle_by(struct ph_hub *hub, struct ph_entry *entry, struct ph_
     struct ph_pending *next;
     for (struct ph_pending *pending = ph_entry_more(entry)->pending; pending; pending = next) {
         next = pending->next;
-        if (pending->verb == PH_EVENT_PIN)
+        if (pending->cut_off)
+            settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION, pending->cut_off);
+        else if (pending->verb == PH_EVENT_PIN)
             try_settle_pin(hub, pending, found);
         else if (!try_settle(hub, pending))
             ask_whether_up(hub, pending);
@@ -424,36 +426,39 @@ void ph_cluster_end_waiting(struct ph_hub *hub, struct ph_entry *entry, enum ph_
     }
 }
 
+/* Thousands may fail at once, which is too much for one step. So the reconciler completes them. */
+static void cut_off(struct ph_hub *hub, struct ph_pending *pending, const char *why)
+{
+    if (!pending->cut_off)
+        pending->cut_off = why;
+    ph_cluster_touch(hub, pending->entry);
+}
+
 /* A start continues on the child's next owner, and a stop is complete when no member has the child.
  * Only a request to the lost node itself has failed. */
 void ph_cluster_requests_lost(struct ph_hub *hub, uint16_t member)
 {
-    struct ph_pending *after;
-    for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
-        after = pending->after;
+    for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = pending->after) {
         pending->lost_node |= pending->member == member;
         if (pending->verb == PH_EVENT_STOP)
             ph_cluster_touch(hub, pending->entry);
         else if (pending->member == member && pending->verb == PH_EVENT_START)
             pending->member = PH_NO_MEMBER; /* ask again: the answer is lost */
         else if (pending->member == member)
-            settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
-                   pending->verb == PH_EVENT_PIN ? ph_pending_target_lost
-                                                 : "its node was lost meanwhile");
+            cut_off(hub, pending,
+                    pending->verb == PH_EVENT_PIN ? ph_pending_target_lost
+                                                  : "its node was lost meanwhile");
     }
 }
 
 void ph_cluster_session_lost(struct ph_hub *hub, uint16_t member)
 {
-    struct ph_pending *after;
-    for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
-        after = pending->after;
+    for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = pending->after) {
         pending->lost_session = true;
         if (pending->member == member && pending->verb == PH_EVENT_START)
             pending->member = PH_NO_MEMBER; /* ask again in the next session */
         else if (pending->member == member && pending->token & PH_TO_ONE_NODE)
-            settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
-                   "the link to its node broke meanwhile");
+            cut_off(hub, pending, "the link to its node broke meanwhile");
     }
 }
 

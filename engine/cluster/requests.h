@@ -33,6 +33,7 @@ struct ph_pending {
     /* Of an instance. start: the one that its node was last asked about; stop: the one it saw. */
     uint64_t epoch;
     uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
+    const char *cut_off; /* why it fails at the next look at its entry, or NULL */
     uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
     bool replaces;       /* start: the child had another spec */
     bool lost_session;   /* start: one has ended meanwhile, perhaps with the outcome in it */

@@ -137,6 +137,24 @@ static void all_move_when_a_lost_target_returns(void **state)
     assert_int_equal(fc_local(c, N2), CHILDREN);
 }
 
+/* Each slice takes a millisecond here, and the loss is known within a few. */
+static void requests_to_a_lost_target_fail_in_slices(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_n1(c, "c-[1..2000]", "");
+    c->nodes[N2]->slow = true;
+    struct ph_op *op = fc_pin(c, N1, "c-[1..2000]", "n2");
+    fc_run(c, 20);
+    fc_hub(c, N1)->hub.slice_max = 8;
+    fc_kill(c, N2, false);
+    for (unsigned ms = 0; ms < 1000 && !fake_last(fc_hub(c, N1), "node_down", ""); ms++)
+        fc_run(c, 1);
+    assert_non_null(fake_last(fc_hub(c, N1), "node_down", ""));
+    assert_int_equal(fc_wait(c, op, 1), 1);
+    assert_int_not_equal(fc_wait(c, op, 5000), 1);
+    assert_int_equal(ph_op_result(op)->failed, 2000);
+}
+
 /* The earlier request reaches the last child after the later one, which has lost its target. */
 static void pin_to_a_lost_target_has_the_last_word(void **state)
 {
@@ -189,6 +207,7 @@ int main(void)
         MASS_TEST(restarted_target_is_asked_again),
         MASS_TEST(target_that_refuses_is_asked_again),
         MASS_TEST(all_move_when_a_lost_target_returns),
+        MASS_TEST(requests_to_a_lost_target_fail_in_slices),
         MASS_TEST(pin_to_a_lost_target_has_the_last_word),
         MASS_TEST(node_that_has_left_pins_no_more),
     };
