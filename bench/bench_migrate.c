@@ -5,13 +5,12 @@
  * is the bare pipeline of as many records with as much state. With --mode hot `migrate` also has
  * how long a child with more state does not answer, and what many of them need (blobs.h).
  */
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 
 #include "bench/blobs.h"
 #include "bench/peers.h"
 #include "bench/pipeline.h"
+#include "bench/traffic.h"
 #include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/base/waiter.h"
@@ -29,21 +28,6 @@ static struct ph_ids share_of(const struct ph_peers *peers, unsigned other)
     return ids;
 }
 
-/* The calls of --load have a thread of their own, so that the clock does not wait for them. */
-struct load {
-    struct ph_stage *stage;
-    pthread_t thread;
-    atomic_bool over;
-};
-
-static void *keep_calling(void *arg)
-{
-    struct load *load = arg;
-    for (uint64_t seed = 1; !atomic_load(&load->over); seed++)
-        ph_blobs_call_some(load->stage, seed, "check");
-    return NULL;
-}
-
 /* Returns the seconds from the first request until the last one is complete. */
 static double move_all(struct ph_peers *peers, enum ph_move_mode mode)
 {
@@ -51,7 +35,6 @@ static double move_all(struct ph_peers *peers, enum ph_move_mode mode)
     struct ph_ids shares[PH_PEERS_OTHERS_MAX];
     unsigned targets = peers->count;
     const struct ph_bench_setup *setup = peers->stage.setup;
-    struct load load = {.stage = &peers->stage};
     for (unsigned i = 0; i < targets; i++)
         shares[i] = share_of(peers, i);
     uint64_t start_ns = ph_now_ns();
@@ -60,15 +43,22 @@ static double move_all(struct ph_peers *peers, enum ph_move_mode mode)
         int rc = ph_migrate(peers->stage.hub, &shares[i], node, mode, &moves[i], NULL);
         ph_bench_check(setup, rc, NULL);
     }
-    if (setup->move.load && pthread_create(&load.thread, NULL, keep_calling, &load))
-        ph_bench_fail(setup, PH_EFAILED, "cannot start a thread");
+    struct ph_traffic *traffic = setup->move.load ? ph_traffic_start(&peers->stage) : NULL;
     for (unsigned i = 0; i < targets; i++)
         ph_stage_wait(&peers->stage, moves[i]);
     double seconds = ph_stage_since(start_ns);
-    atomic_store(&load.over, true);
-    if (setup->move.load)
-        pthread_join(load.thread, NULL);
+    if (traffic)
+        ph_traffic_end(traffic);
     return seconds;
+}
+
+static void verify_places(struct ph_peers *peers)
+{
+    struct ph_status status;
+    ph_peers_settle(peers);
+    ph_status(peers->stage.hub, &status);
+    if (status.local || status.by_state[PH_STATE_RUNNING] != peers->stage.setup->children)
+        ph_bench_fail(peers->stage.setup, PH_EFAILED, "not all children run on the other nodes");
 }
 
 static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, double *values)
@@ -87,6 +77,7 @@ static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, 
     ph_peers_settle(&peers);
     uint64_t states = ph_blobs_stir(&peers.stage);
     values[0] = (double)setup->children / move_all(&peers, mode);
+    verify_places(&peers);
     ph_blobs_verify(&peers.stage, states);
 }
 

@@ -15,15 +15,17 @@
 
 enum { MIB = 1024 * 1024, UNDER_WAY_MIB = 64, ANSWER_MAX = 64, PATIENCE_MS = 60000 };
 
-enum { CALLS = 64 }; /* at a time */
+enum { CALLS = 64 };
 
-uint64_t ph_blobs_call_some(struct ph_stage *stage, uint64_t seed, const char *text)
+/* Calls the same blobs each time. Returns a digest of the replies, which have the checksums of
+ * their states. */
+static uint64_t call_some(struct ph_stage *stage, const char *text)
 {
     struct ph_op *calls[CALLS];
     uint64_t digest = 0;
     for (unsigned i = 0; i < CALLS; i++) {
         char id[PH_STAGE_ID_BYTES];
-        snprintf(id, sizeof id, "w-%u", 1 + (unsigned)(ph_mix(seed, i) % stage->setup->children));
+        snprintf(id, sizeof id, "w-%u", 1 + (unsigned)(ph_mix(0, i) % stage->setup->children));
         ph_bench_check(stage->setup, ph_call(stage->hub, id, text, strlen(text), &calls[i]), NULL);
     }
     for (unsigned i = 0; i < CALLS; i++) {
@@ -37,13 +39,13 @@ uint64_t ph_blobs_call_some(struct ph_stage *stage, uint64_t seed, const char *t
 
 uint64_t ph_blobs_stir(struct ph_stage *stage)
 {
-    ph_blobs_call_some(stage, 0, "stir 8");
-    return ph_blobs_call_some(stage, 0, "check");
+    call_some(stage, "stir 8");
+    return call_some(stage, "check");
 }
 
 void ph_blobs_verify(struct ph_stage *stage, uint64_t states)
 {
-    if (ph_blobs_call_some(stage, 0, "check") != states)
+    if (call_some(stage, "check") != states)
         ph_bench_fail(stage->setup, PH_EFAILED, "children have not kept their state");
 }
 

@@ -10,9 +10,6 @@
 
 #include "bench/stage.h"
 
-/* Calls 64 of the stage's blobs, the same ones for one seed. Returns a digest of the replies, which
- * have the checksums of their states. */
-uint64_t ph_blobs_call_some(struct ph_stage *, uint64_t seed, const char *text);
 /* Changes some blobs, so that one that began anew would differ. Returns a digest of their states.
  */
 uint64_t ph_blobs_stir(struct ph_stage *);
