@@ -21,7 +21,7 @@
 #include "ipc/output/row.h"
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2, ROUNDS = 5, SECONDS_MAX = 60 };
-enum { SILENCE_MS = 5000 }; /* after which the next round is announced in any form */
+enum { SILENCE_MS = 5000 }; /* after which the progress is told in any form */
 enum { STATES_USUAL = 256 << 20, STATES_MAX = 1 << 30 }; /* bytes of all children together */
 
 static const double SECONDS_MIN = 0.001; /* a shorter measurement may count nothing */
@@ -169,6 +169,7 @@ static void name_case(const struct ph_bench_figure *figure, const struct ph_benc
 struct progress {
     const struct options *options;
     const char *suite, *name;
+    uint64_t began_ms; /* of the case; 0: not yet */
 };
 
 /* After `2>&1` a line of progress would spoil the rows for the program that reads them. */
@@ -183,12 +184,16 @@ static bool is_error_apart(void)
  * for each case of a table, which comes only at the end, and one after a silence. */
 static void note_progress(void *arg, unsigned round)
 {
-    const struct progress *at = arg;
+    struct progress *at = arg;
     const struct options *options = at->options;
+    bool begins = !at->began_ms;
+    if (begins)
+        at->began_ms = ph_now_ms();
     if (isatty(STDERR_FILENO)) /* without wrapping, since only the last row could be erased */
-        fprintf(stderr, "\r\033[K\033[?7lround %u of %u, %s: %s\033[?7h", round + 1,
-                options->rounds, at->suite, at->name);
-    else if (is_table(options) && round == 0)
+        fprintf(stderr, "\r\033[K\033[?7lround %u of %u, %u s, %s: %s\033[?7h", round + 1,
+                options->rounds, (unsigned)((ph_now_ms() - at->began_ms) / 1000), at->suite,
+                at->name);
+    else if (is_table(options) && begins)
         fprintf(stderr, "measuring %s: %s\n", at->suite, at->name);
     else if (ph_now_ms() - *options->spoke_ms >= SILENCE_MS &&
              (is_table(options) || is_error_apart()))
@@ -245,12 +250,13 @@ static int run_case(const struct options *options, const struct ph_bench_suite *
     struct ph_error error = {0};
     struct ph_text name = PH_TEXT_INIT;
     name_case(&which->figures[0], &setup, &name);
-    if (options->children && (!which->children || which->fixed) && is_table(options))
-        fprintf(stderr, "prochub bench: %s, %s: --children does not apply\n", suite->name,
-                ph_text_str(&name));
+    bool counts = which->children && !which->fixed;
+    if (options->children && (!counts || setup.children < options->children) && is_table(options))
+        fprintf(stderr, "prochub bench: %s, %s: --children %s\n", suite->name, ph_text_str(&name),
+                counts ? "is above the limit of this case" : "does not apply");
     setup.files = keys || suite->files;
     setup.progress = note_progress;
-    setup.progress_arg = &(struct progress){options, suite->name, ph_text_str(&name)};
+    setup.progress_arg = &(struct progress){options, suite->name, ph_text_str(&name), 0};
     int rc = ph_bench_measure(which, &setup, options->rounds, results, &error);
     if (isatty(STDERR_FILENO))
         fputs("\r\033[K", stderr);

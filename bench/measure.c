@@ -17,6 +17,8 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 
+enum { PROGRESS_MS = 1000 };
+
 /* What a measuring process sends back; smaller than PIPE_BUF, so one write. */
 struct answer {
     int code;
@@ -73,22 +75,31 @@ static _Noreturn void measure_and_exit(ph_bench_fn fn, const struct ph_bench_set
     answer_and_exit(&here, &answer);
 }
 
-/* Waits until `fd` can be read. False: a signal has come, and the measuring process is killed. */
-static bool await_answer(int fd, int signal_fd, pid_t pid)
+static void tell_progress(const struct ph_bench_setup *setup)
 {
-    struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = signal_fd, .events = POLLIN}};
-    while (poll(fds, PH_COUNT_OF(fds), -1) < 0 && errno == EINTR) {
-    }
+    if (setup->progress)
+        setup->progress(setup->progress_arg, setup->round);
+}
+
+/* Waits until `fd` can be read. False: a signal has come, and the measuring process is killed. */
+static bool await_answer(const struct ph_bench_setup *setup, int fd, pid_t pid)
+{
+    struct pollfd fds[] = {{.fd = fd, .events = POLLIN},
+                           {.fd = setup->ending->fd, .events = POLLIN}};
+    int ready;
+    while ((ready = poll(fds, PH_COUNT_OF(fds), PROGRESS_MS)) == 0 || (ready < 0 && errno == EINTR))
+        tell_progress(setup);
     if (fds[1].revents)
         kill(pid, SIGKILL);
     return !fds[1].revents;
 }
 
-static void read_answer(int fd, int signal_fd, pid_t pid, struct answer *answer)
+static void read_answer(const struct ph_bench_setup *setup, int fd, pid_t pid,
+                        struct answer *answer)
 {
     size_t length = 0;
     ssize_t got;
-    while (await_answer(fd, signal_fd, pid) &&
+    while (await_answer(setup, fd, pid) &&
            (got = read(fd, (char *)answer + length, sizeof *answer - length)) != 0) {
         if (got < 0 && errno == EINTR)
             continue;
@@ -126,7 +137,7 @@ static int run_forked(ph_bench_fn fn, const struct ph_bench_setup *setup, const 
     int code = -errno;
     close(fds[1]);
     if (pid > 0)
-        read_answer(fds[0], setup->ending->fd, pid, &answer);
+        read_answer(setup, fds[0], pid, &answer);
     close(fds[0]);
     if (pid < 0)
         return ph_error_set(error, code, "cannot make a process: %s", ph_error_text(code));
@@ -189,13 +200,14 @@ int ph_bench_measure(const struct ph_bench_case *which, const struct ph_bench_se
                      unsigned rounds, struct ph_bench_result *results, struct ph_error *error)
 {
     struct series series[PH_BENCH_FIGURES_MAX];
+    struct ph_bench_setup now = *setup;
     for (unsigned round = 0; round < rounds; round++) {
         double ours[PH_BENCH_FIGURES_MAX], ceiling[PH_BENCH_FIGURES_MAX];
-        if (setup->progress)
-            setup->progress(setup->progress_arg, round);
-        int rc = run_apart(which->ours, setup, ours, error);
+        now.round = round;
+        tell_progress(&now);
+        int rc = run_apart(which->ours, &now, ours, error);
         if (rc == 0)
-            rc = run_apart(which->ceiling, setup, ceiling, error);
+            rc = run_apart(which->ceiling, &now, ceiling, error);
         if (rc)
             return rc;
         for (size_t i = 0; i < PH_BENCH_FIGURES_MAX; i++) {

@@ -39,7 +39,8 @@ struct ph_bench_setup {
     int answer_fd;           /* of a measuring process: where its values or its failure go */
     const struct ph_ending *ending;
     struct ph_bench_move move;
-    void (*progress)(void *arg, unsigned round); /* before each round, from 0; or NULL */
+    unsigned round;                              /* from 0 */
+    void (*progress)(void *arg, unsigned round); /* before each round, and each second; or NULL */
     void *progress_arg;
 };
 

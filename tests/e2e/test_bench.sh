@@ -148,6 +148,10 @@ TMPDIR=$DIR/none expect_code 1 "$PROCHUB" bench migrate --quick --children 2 --k
 has "cannot make a directory in $DIR/none: " err
 TMPDIR=$DIR/none expect_code 0 "$PROCHUB" bench migrate --quick --children 2
 
+# Fewer children than asked for are announced. The missing directory spares the test their move.
+TMPDIR=$DIR/none expect_code 1 "$PROCHUB" bench migrate --quick --children 17 --state 64M --keys yes
+has 'of state 16: --children is above the limit' err
+
 # The usage is printed on request, and nothing else is done.
 for words in --help -h 'all --load -h' 'compare --help' 'plot -h'; do
     expect_code 0 "$PROCHUB" bench $words
@@ -179,9 +183,9 @@ TMPDIR=$DIR/none expect_code 1 into_full link --rounds 1 --seconds 0.001 --keys 
 mv err full.err
 expect 1 grep -c . full.err
 
-# A long run is not silent in any form.
-background long "$PROCHUB" bench gate --quick --rounds 50 --seconds 1 -o json
-SOON=60 eventually grep -q '^measuring gate: .*, round [0-9]* of 50$' long.log
+# A long run is not silent in any form, nor is a long round.
+background long "$PROCHUB" bench gate --quick --seconds 60 -o json
+SOON=30 eventually grep -q '^measuring gate: .*, round 1 of 1$' long.log
 kill -TERM "$LAST"
 expect_code 143 wait "$LAST"
 
