@@ -112,9 +112,8 @@ static void keys(struct ph_stage *stage, struct ph_viewer *viewer, double *value
         samples[count] = ph_stage_since(pressed_ns) * 1000;
     }
     stop_churn(&churn);
-    ph_bench_sort(samples, count);
-    values[0] = samples[count * 99 / 100];
-    values[1] = samples[count / 2];
+    values[0] = ph_bench_percentile(samples, count, 99);
+    values[1] = ph_bench_percentile(samples, count, 50);
 }
 
 static void idle(struct ph_stage *stage, struct ph_viewer *viewer, double *values)

@@ -101,9 +101,8 @@ static int restart_one(struct ph_stage *stage, const char *id, double *took_us)
 
 static void percentiles(double *samples, uint64_t count, double *values)
 {
-    ph_bench_sort(samples, count);
-    values[P50] = samples[(count - 1) / 2];
-    values[P99] = samples[(count - 1) * 99 / 100];
+    values[P50] = ph_bench_percentile(samples, count, 50);
+    values[P99] = ph_bench_percentile(samples, count, 99);
 }
 
 /* Each child once, so that no back-off is in it. */

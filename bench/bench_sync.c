@@ -26,9 +26,8 @@ enum { P50, P99 };
 
 static void put_percentiles(double *us, uint64_t count, double *values)
 {
-    ph_bench_sort(us, count);
-    values[P50] = us[count / 2];
-    values[P99] = us[count * 99 / 100];
+    values[P50] = ph_bench_percentile(us, count, 50);
+    values[P99] = ph_bench_percentile(us, count, 99);
 }
 
 /* All children are to run here: the other node only looks on. */

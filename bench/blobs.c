@@ -114,10 +114,9 @@ static double move_under_calls(struct ph_peers *peers, struct caller *caller, co
 
 static void put_percentiles(double *ms, uint64_t count, double *values)
 {
-    ph_bench_sort(ms, count);
-    values[PH_BLOBS_P50] = ms[count / 2];
-    values[PH_BLOBS_P99] = ms[count * 99 / 100];
-    values[PH_BLOBS_MAX] = ms[count - 1];
+    values[PH_BLOBS_P50] = ph_bench_percentile(ms, count, 50);
+    values[PH_BLOBS_P99] = ph_bench_percentile(ms, count, 99);
+    values[PH_BLOBS_MAX] = ph_bench_percentile(ms, count, 100);
 }
 
 void ph_blobs_gap(const struct ph_bench_setup *setup, const char *size, double *values)

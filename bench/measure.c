@@ -166,15 +166,16 @@ static int compare(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-void ph_bench_sort(double *samples, size_t count)
+double ph_bench_percentile(double *samples, size_t count, unsigned percent)
 {
     qsort(samples, count, sizeof *samples, compare);
+    return samples[percent < 100 ? count * percent / 100 : count - 1];
 }
 
 /* Sorts. */
 static double median(double *values, unsigned count)
 {
-    ph_bench_sort(values, count);
+    qsort(values, count, sizeof *values, compare);
     unsigned middle = count / 2;
     return count % 2 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
 }

@@ -80,8 +80,8 @@ struct ph_bench_suite {
     bool files;     /* it needs a directory even without keys */
 };
 
-/* The least one first. */
-void ph_bench_sort(double *samples, size_t count);
+/* The least sample that more than `percent` of them do not exceed; for 100 the greatest. Sorts. */
+double ph_bench_percentile(double *samples, size_t count, unsigned percent);
 
 extern const struct ph_bench_suite ph_bench_curve;
 

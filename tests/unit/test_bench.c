@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "bench/suite.h"
 #include "engine/base/base.h"
 #include "engine/base/tsan.h"
 
@@ -301,6 +302,19 @@ static void failed_measurement_is_reported(void **state)
     assert_non_null(strstr(output, "prochub bench: spawn, "));
 }
 
+/* Of few samples the p99 is the greatest. */
+static void percentiles_round_up(void **state)
+{
+    (void)state;
+    double few[] = {3, 1, 2}, many[200];
+    for (size_t i = 0; i < PH_COUNT_OF(many); i++)
+        many[i] = (double)(PH_COUNT_OF(many) - i);
+    assert_float_equal(ph_bench_percentile(few, 3, 50), 2, 0);
+    assert_float_equal(ph_bench_percentile(few, 3, 99), 3, 0);
+    assert_float_equal(ph_bench_percentile(many, 200, 99), 199, 0);
+    assert_float_equal(ph_bench_percentile(many, 200, 100), 200, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -328,6 +342,7 @@ int main(void)
         cmocka_unit_test(bench_alone_lists_the_suites),
         cmocka_unit_test(wrong_arguments_are_refused),
         cmocka_unit_test(failed_measurement_is_reported),
+        cmocka_unit_test(percentiles_round_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
