@@ -33,11 +33,15 @@ has 'do not name the same machine' err
 head -c 150 new.json >cut.json
 expect_code 2 "$PROCHUB" bench compare old.json cut.json
 has 'cut.json: result 2 ' err
+echo '[]' >failed.json
+expect_code 2 "$PROCHUB" bench compare old.json failed.json
+has 'failed.json has no results' err
 
 # A name stays text, and points are drawn in the order of their children.
 { row '<a>&} 1000' children/s 1000; row '<a>&} 10' children/s 100; row 'alone 10' children/s 50; } >curve.json
 expect_code 0 "$PROCHUB" bench plot curve.json
 has "points='80,290 520,170 '" out
+has 'the picture has 2 of 3 results' err
 python3 -c '
 import xml.etree.ElementTree as tree
 words = list(tree.parse("out").getroot().itertext())
@@ -45,6 +49,10 @@ assert "<a>&}" in words and "alone" not in words' || fail "the picture is wrong"
 sed '$s/}$/,"machine":{"cpu":"other","cores":1}}/' curve.json >mixed.json
 expect_code 0 "$PROCHUB" bench plot mixed.json
 has 'several machines' err
+
+# Suites do not share a line.
+{ row 'a 10' children/s 100; row 'a 100' children/s 100 | sed 's/"s"/"t"/'; } >suites.json
+expect_code 2 "$PROCHUB" bench plot suites.json
 
 # Cases that options make equal are measured once.
 curve_cases() { "$PROCHUB" bench curve --rounds 1 --mode cold --children 4 "$@" -o tsv | wc -l; }

@@ -48,8 +48,8 @@ static struct line line_of(const struct ph_saved_figure *figures, size_t count, 
     for (size_t i = 0; i < count && line.count < POINTS_MAX; i++) {
         uint64_t children;
         double rate = ceiling ? figures[i].ceiling : figures[i].value;
-        if (is_of(&line, figures[i].name) && strcmp(figures[i].unit, "children/s") == 0 &&
-            rate >= 1 &&
+        if (is_of(&line, figures[i].name) && strcmp(figures[i].suite, figures->suite) == 0 &&
+            strcmp(figures[i].unit, "children/s") == 0 && rate >= 1 &&
             ph_parse_uint(figures[i].name + line.name_length + 1, UINT32_MAX, &children) &&
             children)
             line.points[line.count++] = (struct point){log10((double)children), log10(rate)};
@@ -163,13 +163,13 @@ static size_t width_of(const struct plot *plot)
     return width;
 }
 
-bool ph_bench_plot(const struct ph_saved_figure *figures, size_t count, struct ph_text *out)
+size_t ph_bench_plot(const struct ph_saved_figure *figures, size_t count, struct ph_text *out)
 {
     struct plot plot = {.least = {INFINITY, INFINITY}};
     choose_lines(&plot, figures, count);
     if (plot.count == 0)
-        return false;
-    size_t width = width_of(&plot);
+        return 0;
+    size_t drawn = 0, width = width_of(&plot);
     ph_text_printf(out,
                    "<svg xmlns='http://www.w3.org/2000/svg' width='%zu' height='340' "
                    "font-family='sans-serif' font-size='13'>\n"
@@ -178,8 +178,10 @@ bool ph_bench_plot(const struct ph_saved_figure *figures, size_t count, struct p
                    width, width);
     end_text(out, figures->machine, strlen(figures->machine));
     draw_axes(&plot, out);
-    for (size_t i = 0; i < plot.count; i++)
+    for (size_t i = 0; i < plot.count; i++) {
         draw_line(&plot, i, out);
+        drawn += i ? plot.lines[i].count : 0;
+    }
     ph_text_put(out, "</svg>\n");
-    return true;
+    return drawn;
 }

@@ -11,7 +11,7 @@ struct ph_saved_figure {
 };
 
 /* Draws the first four cases that were measured with several numbers of children, and the ceiling
- * of the first one. False: there is none. */
-bool ph_bench_plot(const struct ph_saved_figure *, size_t count, struct ph_text *out);
+ * of the first one. Returns how many of the figures it shows; 0: there is no picture. */
+size_t ph_bench_plot(const struct ph_saved_figure *, size_t count, struct ph_text *out);
 
 #endif

@@ -86,8 +86,10 @@ static int read_saved(const char *path, struct saved *saved, struct ph_error *er
 {
     struct ph_text text = PH_TEXT_INIT;
     int rc = ph_input_read(path, &text, error);
-    bool whole = rc == 0 && !*take_all(ph_text_str(&text), saved) && saved->count;
+    bool whole = rc == 0 && !*take_all(ph_text_str(&text), saved);
     ph_text_fini(&text);
+    if (whole && !saved->count)
+        return ph_error_set(error, PH_EUSAGE, "%s has no results: run its benchmark again", path);
     if (rc < 0 || whole)
         return rc;
     if (saved->count == PH_BENCH_SAVED_MAX)
@@ -193,10 +195,16 @@ static int compare(const struct saved *old, const struct saved *fresh, enum ph_f
 static int plot(const struct saved *saved, struct ph_sink *sink, struct ph_error *error)
 {
     struct ph_text picture = PH_TEXT_INIT;
-    if (!ph_bench_plot(saved->figures, saved->count, &picture))
-        return ph_error_set(
-            error, PH_EUSAGE,
-            "no case has several numbers of children: `prochub bench curve -o json` measures some");
+    size_t drawn = ph_bench_plot(saved->figures, saved->count, &picture);
+    if (!drawn)
+        return ph_error_set(error, PH_EUSAGE,
+                            "no case has several numbers of children: `prochub bench curve -o "
+                            "json` measures some, without --children or --quick");
+    if (drawn < saved->count)
+        fprintf(stderr,
+                "prochub bench: the picture has %zu of %zu results: those of up to four cases "
+                "with several numbers of children\n",
+                drawn, saved->count);
     if (!is_one_machine(saved, saved->figures->machine))
         fputs("prochub bench: the file names several machines, the picture the first\n", stderr);
     int rc = sink->data(sink, picture.data, picture.length);
