@@ -18,7 +18,7 @@
 #include "engine/base/waiter.h"
 #include "engine/hub/hub.h"
 
-enum { HELD = 10000, CHUNK = 64, POSTED_PER_SECOND = 1000000 };
+enum { HELD = 10000, CHUNK = 64, POSTED_PER_SECOND = 10000000 };
 
 /* ---- A hub that stands alone --------------------------------------------------------------- */
 
@@ -76,6 +76,13 @@ static struct ph_event *create_dispatch(void)
     return event;
 }
 
+/* Each event that was handled has a record in the history. */
+static void check_handled(const struct ph_bench_setup *setup, uint64_t records, uint64_t events)
+{
+    if (records < events)
+        ph_bench_fail(setup, PH_EFAILED, "events were lost");
+}
+
 static void measure_open(const struct ph_bench_setup *setup, double *values)
 {
     struct ph_hub *hub = create_hub(setup);
@@ -86,6 +93,7 @@ static void measure_open(const struct ph_bench_setup *setup, double *values)
         count += CHUNK;
     }
     *values = (double)count / ph_stage_since(start_ns);
+    check_handled(setup, ph_history_last(hub->history), count);
 }
 
 /* Behind a lock of the usual level, then out in order when it is released. */
@@ -123,7 +131,9 @@ static void measure_posted(const struct ph_bench_setup *setup, double *values)
     struct ph_error error = {0};
     uint64_t count = 1 + (uint64_t)(setup->seconds * POSTED_PER_SECOND);
     int rc;
+    struct ph_status before, after;
     ph_stage_open(&stage, setup, 0, NULL);
+    ph_status(stage.hub, &before);
     uint64_t start_ns = ph_now_ns();
     for (uint64_t i = 1; i < count; i++) {
         /* The hub's queue is bounded: when it is full, so is our patience. */
@@ -134,6 +144,8 @@ static void measure_posted(const struct ph_bench_setup *setup, double *values)
     ph_bench_check(setup, ph_dispatch(stage.hub, "last", NULL, &options, &op, &error), &error);
     ph_stage_wait(&stage, op);
     *values = (double)count / ph_stage_since(start_ns);
+    ph_status(stage.hub, &after);
+    check_handled(setup, after.events - before.events, count);
 }
 
 /* ---- The ceiling --------------------------------------------------------------------------- */
@@ -211,7 +223,7 @@ static void bare_threads(const struct ph_bench_setup *setup, double *values)
 {
     pthread_t thread;
     struct consumer consumer = {
-        .wanted = 1 + (uint64_t)(ph_stage_short_seconds(setup) * 10 * POSTED_PER_SECOND),
+        .wanted = 1 + (uint64_t)(ph_stage_short_seconds(setup) * POSTED_PER_SECOND),
     };
     struct bare_event *events = ph_alloc(consumer.wanted * sizeof *events);
     memset(events, 1, consumer.wanted * sizeof *events); /* page faults are not what is measured */

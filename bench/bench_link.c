@@ -46,10 +46,10 @@ static uint64_t turns_of(const struct ph_bench_setup *setup)
 struct lane {
     struct ph_node *nodes[2];
     struct ph_links *links[2];
-    uint64_t peer;         /* the second, as the first one knows it */
-    atomic_ullong arrived; /* at the second; relaxed, it is only waited for */
-    uint64_t turns;        /* of the first one's thread: yet to play */
-    atomic_bool over;
+    uint64_t peer;            /* the second, as the first one knows it */
+    atomic_ullong arrived;    /* at the second; relaxed, it is only waited for */
+    uint64_t turns;           /* of the first one's thread: yet to play */
+    _Atomic uint64_t over_ns; /* when the last turn ended; 0: not yet */
 };
 
 static void open_lane(struct lane *lane, const struct ph_bench_setup *setup)
@@ -133,7 +133,7 @@ static void play_on(void *arg, uint64_t peer, const void *bytes, size_t length)
     if (--lane->turns)
         say(lane->links[0], peer, bytes, length);
     else
-        atomic_store(&lane->over, true);
+        atomic_store(&lane->over_ns, ph_now_ns());
 }
 
 static void measure_turns(const struct ph_bench_setup *setup, double *values)
@@ -148,12 +148,12 @@ static void measure_turns(const struct ph_bench_setup *setup, double *values)
     uint64_t start_ns = ph_now_ns(), until_ms = ph_now_ms() + WAIT_MS + turns * SLOWEST_TURN_MS;
     say(lane.links[0], lane.peer, bytes, length);
     const struct timespec pause = {.tv_nsec = 1000000};
-    while (!atomic_load(&lane.over)) {
+    while (!atomic_load(&lane.over_ns)) {
         if (ph_now_ms() > until_ms)
             ph_bench_fail(setup, PH_ETIMEOUT, "a frame was lost");
         nanosleep(&pause, NULL);
     }
-    *values = ph_stage_since(start_ns) * 1e6 / (double)turns;
+    *values = (double)(atomic_load(&lane.over_ns) - start_ns) / 1e3 / (double)turns;
 }
 
 /* ---- The ceiling --------------------------------------------------------------------------- */
@@ -176,6 +176,10 @@ static void open_bare(struct bare *bare, const struct ph_bench_setup *setup)
         zmq_getsockopt(bare->router, ZMQ_LAST_ENDPOINT, endpoint, &size) ||
         zmq_connect(bare->dealer, endpoint))
         ph_bench_fail(setup, PH_EFAILED, "no sockets: %s", zmq_strerror(zmq_errno()));
+    /* A first message waits for the connection, which is not to be measured. */
+    zmq_send(bare->dealer, "", 0, 0);
+    for (unsigned part = 0; part < 2; part++)
+        zmq_recv(bare->router, endpoint, sizeof endpoint, 0);
 }
 
 static void *take_all(void *arg)

@@ -21,8 +21,8 @@
 
 enum {
     BALL_BYTES = 48,
-    SENT_PER_SECOND = 2000000, /* about what is expected, for the length of a measurement */
-    PLAYED_PER_SECOND = 4000000,
+    SENT_PER_SECOND = 10000000, /* about what is expected, for the length of a measurement */
+    PLAYED_PER_SECOND = 25000000,
     SENDERS = 1000,
     BURST = 50, /* what a sender sends in one go: all of them together fit the sink's mailbox */
 };
