@@ -8,6 +8,7 @@
 #include "engine/child/saved_state.h"
 #include "engine/cluster/attachment.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
@@ -384,6 +385,12 @@ bool ph_merge_has_room(struct ph_hub *hub, struct ph_entry *entry)
     return false;
 }
 
+uint64_t ph_merge_ran_ms(const struct ph_hub *hub, const struct ph_child *child)
+{
+    uint64_t since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    return ph_child_state(child) == PH_STATE_RUNNING ? hub->now_ms - since_ms : 0;
+}
+
 void ph_merge_begin(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_merges *merges = &hub->cluster->merges;
@@ -392,9 +399,7 @@ void ph_merge_begin(struct ph_hub *hub, struct ph_entry *entry)
     enum ph_state state = ph_child_state(ph_entry_child(entry));
     merge->number = ++merges->next_number;
     merge->given_up = state == PH_STATE_FAILED;
-    if (state == PH_STATE_RUNNING)
-        merge->figures.ran_ms = hub->now_ms - atomic_load_explicit(&ph_entry_child(entry)->since_ms,
-                                                                   memory_order_relaxed);
+    merge->figures.ran_ms = ph_merge_ran_ms(hub, ph_entry_child(entry));
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
@@ -428,6 +433,15 @@ static void keep(struct ph_hub *hub, struct ph_merge *merge, uint64_t hold_ms)
     ph_cluster_touch(hub, merge->entry);
 }
 
+/* An instance that has handled no message has changed nothing, so there is no state to merge. That
+ * only holds if it did not begin with the state of an earlier one. */
+static bool is_unused(const struct ph_child *child)
+{
+    struct ph_child_info info;
+    ph_child_inspect_rcu(child, &info);
+    return ph_child_kind(child)->counts_work && !info.handled && !ph_child_entry(child)->has_state;
+}
+
 static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_text *state)
 {
     const struct ph_child *child = ph_entry_child(merge->entry);
@@ -435,9 +449,7 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
     ph_child_inspect_rcu(child, &info);
     merge->figures.updates = info.handled;
     merge->state.text = ph_text_take(state);
-    /* An instance that has handled no message has changed nothing, so there is no state to merge.
-     * That only holds if it did not begin with the state of an earlier one. */
-    if (ph_child_kind(child)->counts_work && !info.handled && !merge->entry->has_state)
+    if (is_unused(child))
         complete(hub, merge, "it gave way, and had handled nothing");
     else if (merge->state.text.length)
         keep(hub, merge, 0);
@@ -470,9 +482,18 @@ bool ph_merge_not_saved(struct ph_hub *hub, struct ph_child *child, const char *
     return true;
 }
 
-void ph_merge_adopt(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state)
+bool ph_merge_would_win(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return move->state.text.length && !move->idle && move->fences == hub->cluster->fences &&
+           ph_entry_spec_rcu(move->entry) && !is_unused(ph_entry_child(move->entry)) &&
+           ph_rivals_would_win(hub, move->entry);
+}
+
+void ph_merge_adopt(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state,
+                    uint64_t ran_ms)
 {
     struct ph_merge *merge = add(hub, entry, SAVING);
+    merge->figures.ran_ms = ran_ms;
     merge->number = ++hub->cluster->merges.next_number;
     take_state(hub, merge, state);
 }

@@ -20,6 +20,7 @@ struct ph_entry;
 struct ph_hub;
 struct ph_saved_state;
 struct ph_merge;
+struct ph_transfer;
 
 enum { PH_MERGE_WINDOW = 1024 };
 
@@ -39,11 +40,16 @@ struct ph_merges {
 
 /* May another merge begin now? If not, the entry is looked at again soon. */
 bool ph_merge_has_room(struct ph_hub *, struct ph_entry *);
+/* For how long the instance has run, as `merge` is told. Ask before it is saved. */
+uint64_t ph_merge_ran_ms(const struct ph_hub *, const struct ph_child *);
 /* The child here is a loser, and has a state: ends it and sends the state to the winner. */
 void ph_merge_begin(struct ph_hub *, struct ph_entry *);
+/* A move from here has failed after the save, and the child runs elsewhere. Would that instance
+ * have lost against this one at rest? Then this one resumes, and the two meet as usual. */
+bool ph_merge_would_win(const struct ph_hub *, const struct ph_transfer *);
 /* A child that was being moved met another instance on the target: merges its saved state, which is
  * moved out of `state`. */
-void ph_merge_adopt(struct ph_hub *, struct ph_entry *, struct ph_text *state);
+void ph_merge_adopt(struct ph_hub *, struct ph_entry *, struct ph_text *state, uint64_t ran_ms);
 /* The child was saved, or could not be. Returns whether that belonged to a merge and is handled. */
 bool ph_merge_saved(struct ph_hub *, struct ph_child *, struct ph_text *state);
 bool ph_merge_not_saved(struct ph_hub *, struct ph_child *, const char *why);

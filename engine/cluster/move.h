@@ -73,12 +73,13 @@ struct ph_transfer {
     uint64_t epoch;              /* epoch of the source's instance */
     uint64_t began_clock;        /* source: at least the epoch of any instance before the move */
     struct ph_version version;   /* version of the intent when the child was saved */
-    uint64_t began_ms, ended_ms, bytes;
+    uint64_t began_ms, confirmed_ms, ended_ms, bytes;
     uint64_t taken_ms;           /* when the state arrived; source: its last request */
     uint64_t last_bytes;         /* target: bytes sent during the pause */
     uint64_t reserved;           /* counted in moves.bytes or moves.copies_bytes */
     struct ph_precopy *copy;     /* copy of a large state, or NULL */
     uint16_t member;             /* slot of the other side */
+    uint8_t stalls;              /* of this node, that the child was given more time for */
     uint32_t losses;             /* its `losses` when the move began, see ph_move_is_lost */
     uint32_t asked_session;      /* session of the last request; 0: none */
     uint32_t sent_session;       /* session in which the state was sent */
@@ -100,22 +101,21 @@ struct ph_transfer {
      * a start, so no event, hook or count tells of a move. It ends as soon as the target has the
      * child. So does the move of an `unready` one without a state, which the source records. */
     bool places;
-    bool asked;          /* it began with an ASK */
-    bool late;           /* canceled during the save: resumed once it is saved */
-    bool unsaved;        /* the child has failed to save */
-    bool too_large;      /* it does not fit a frame */
-    bool ready;          /* prepared, waits in cluster->moves.ready */
-    bool crowded;        /* a worker had no room for its state, see in_transit.h */
-    bool counted;        /* counted in moves.saving */
-    bool again;          /* counted in the target's `retries` */
-    bool confirmed;      /* the target has confirmed that the child ran there */
-    bool arrived;        /* the target has the child; its placement is still to come */
-    bool seen;           /* source: the target has sent a row that is newer than the move */
-    bool whole, patched; /* send the whole state, no copy; a PATCH was sent */
-    uint8_t stalls;      /* of this node, that the child was given more time for */
-    uint32_t prepared;   /* number of the standby instance; 0: none yet */
-    uint64_t confirmed_ms;
+    bool asked;             /* it began with an ASK */
+    bool late;              /* canceled during the save: resumed once it is saved */
+    bool unsaved;           /* the child has failed to save */
+    bool too_large;         /* it does not fit a frame */
+    bool ready;             /* prepared, waits in cluster->moves.ready */
+    bool crowded;           /* a worker had no room for its state, see in_transit.h */
+    bool counted;           /* counted in moves.saving */
+    bool again;             /* counted in the target's `retries` */
+    bool confirmed;         /* the target has confirmed that the child ran there */
+    bool arrived;           /* the target has the child; its placement is still to come */
+    bool seen;              /* source: the target has sent a row that is newer than the move */
+    bool whole, patched;    /* send the whole state, no copy; a PATCH was sent */
+    uint64_t ran_ms;        /* source: of the instance that was saved */
     uint64_t refused_clock; /* target's hub clock when it refused */
+    uint32_t prepared;      /* number of the standby instance; 0: none yet */
     enum ph_move_phase phase;
     struct ph_lendable state;         /* kept until the answer; see also retention.h */
     struct ph_routed_messages unread; /* kept until the answer */

@@ -150,6 +150,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     call.forced = ph_consent_forces(hub, entry);
     ph_move_disarm(hub, move);
     move->phase = PH_MOVE_SAVING;
+    move->ran_ms = ph_merge_ran_ms(hub, ph_entry_child(entry));
     move->waits = ph_super_would_wait(ph_entry_child(entry));
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
     hub->cluster->moves.saving += move->counted;
@@ -641,16 +642,6 @@ void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *w
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
-/* The target runs another instance of the child: the state saved here is merged into that one. */
-static void surrender(struct ph_hub *hub, struct ph_transfer *move, const char *why)
-{
-    struct ph_entry *entry = move->entry;
-    struct ph_text state = ph_text_take(ph_lendable_own(&move->state));
-    ph_mail_give_back(hub, entry, ph_entry_child(entry), &move->unread);
-    ph_move_finish(hub, move, PH_MOVE_FAILED, why);
-    ph_merge_adopt(hub, entry, &state);
-}
-
 /* ---- Answers of the target ------------------------------------------------------------------- */
 
 struct answer {
@@ -675,46 +666,6 @@ static void read_answer(struct ph_unpack *frame, struct answer *answer)
     answer->why[length] = '\0';
 }
 
-/* The target's hub was restarted since. Its answer says nothing about the generation that received
- * the state, which may have handled the messages. */
-static bool was_with_earlier_generation(const struct ph_hub *hub, const struct ph_transfer *move)
-{
-    return hub->cluster->members[move->member]->info.generation != move->sent_generation &&
-           !ph_move_was_ignored(hub, move);
-}
-
-/*
- * The target does not run the child: its answer to a TAKE or PATCH, or to the CANCEL of one.
- *
- *   PH_EEXISTS                 it runs another instance: merge the state into that one
- *   other, child not wanted    nothing is left to do
- *   other, child wanted        the child continues here, once moves.c has ruled out other instances
- */
-static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
-                           const struct answer *answer)
-{
-    move->entry->left_not |= move->left && answer->code != PH_ECANCELED; /* that was only late */
-    if (move->left)
-        move->entry->may_stay = !hub->stopping;
-    if (answer->code == PH_EGONE ||
-        was_with_earlier_generation(hub, move)) /* the target may have handled them */
-        ph_mail_lose_unread(hub, &move->unread);
-    if (answer->code == PH_EEXISTS && ph_entry_spec_rcu(move->entry)) {
-        surrender(hub, move, answer->why);
-    } else if (!ph_entry_spec_rcu(move->entry)) {
-        ph_move_discard(hub, move, answer->why);
-    } else {
-        /* Not rolled back in this step: another node may run the child and its update may be on the
-         * way. See settle_sent. */
-        ph_move_set_error(move, answer->why);
-        move->entry->copies_not = move->patched;
-        move->refused_clock = hub->cluster->members[move->member]->clock;
-        if (!move->refused)
-            cds_list_add_tail(&move->queued, &hub->cluster->moves.refused);
-        move->refused = true;
-    }
-}
-
 /* An answer counts only in the phase that waits for it. Late answers of earlier phases are
  * ignored. */
 static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const struct answer *answer)
@@ -735,7 +686,7 @@ static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const st
     else if (!sent)
         return;
     else if (answer->code && !move->confirmed)
-        handle_refusal(hub, move, answer);
+        ph_move_refused(hub, move, answer->code, answer->why);
     else {
         if (!move->confirmed)
             move->confirmed_ms = hub->now_ms;

@@ -7,6 +7,7 @@
  * lost nodes have expired, because until then another node may run the child unnoticed
  * (settle_sent):
  *
+ *   another node runs a younger one    it continues here, and wins: see ph_merge_would_win
  *   another node runs the child        the state becomes a conflict on this node
  *   it moves between two others        nothing yet: the row of its new node is waited for
  *   nobody runs it, and it is wanted   the child continues here with its state
@@ -155,6 +156,70 @@ void ph_moves_note_join(struct ph_hub *hub)
     cluster->moves.join_hold_ms = hold_ms < last_ms ? hold_ms : last_ms;
 }
 
+/* ---- Refused states -------------------------------------------------------------------------- */
+
+/* The target runs another instance of the child: the state saved here is merged into that one. */
+static void surrender(struct ph_hub *hub, struct ph_transfer *move, const char *why)
+{
+    struct ph_entry *entry = move->entry;
+    struct ph_text state = ph_text_take(ph_lendable_own(&move->state));
+    uint64_t ran_ms = move->ran_ms;
+    ph_mail_give_back(hub, entry, ph_entry_child(entry), &move->unread);
+    ph_move_finish(hub, move, PH_MOVE_FAILED, why);
+    ph_merge_adopt(hub, entry, &state, ran_ms);
+}
+
+/* The target's hub was restarted since. Its answer says nothing about the generation that received
+ * the state, which may have handled the messages. */
+static bool was_with_earlier_generation(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return hub->cluster->members[move->member]->info.generation != move->sent_generation &&
+           !ph_move_was_ignored(hub, move);
+}
+
+/* An answer can overtake the row that says how old the target's instance is. */
+static bool knows_rival(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_placement *at =
+        ph_directory_placement(hub->directory, move->entry, move->member);
+    return at && ph_cluster_in_view(hub->cluster, move->member) &&
+           !ph_directory_is_void(hub->directory, at);
+}
+
+/*
+ *   PH_EEXISTS, and that one wins   merge the state into it
+ *   PH_EEXISTS, its age is unknown  ask again after a heartbeat
+ *   else, child not wanted          nothing is left to do
+ *   else, child wanted              it continues here, see settle_sent
+ */
+void ph_move_refused(struct ph_hub *hub, struct ph_transfer *move, int code, const char *why)
+{
+    bool wins = code == PH_EEXISTS && ph_merge_would_win(hub, move);
+    if (wins && !knows_rival(hub, move) && !move->refused) {
+        ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->cluster->heartbeat_ms);
+        return;
+    }
+    move->entry->left_not |= move->left && code != PH_ECANCELED; /* that was only late */
+    if (move->left)
+        move->entry->may_stay = !hub->stopping;
+    if (code == PH_EGONE || was_with_earlier_generation(hub, move))
+        ph_mail_lose_unread(hub, &move->unread); /* the target may have handled them */
+    if (!ph_entry_spec_rcu(move->entry)) {
+        ph_move_discard(hub, move, why);
+    } else if (code == PH_EEXISTS && !wins) {
+        surrender(hub, move, why);
+    } else {
+        /* Not rolled back in this step: another node may run the child and its update may be on the
+         * way. */
+        ph_move_set_error(move, why);
+        move->entry->copies_not = move->patched;
+        move->refused_clock = hub->cluster->members[move->member]->clock;
+        if (!move->refused)
+            cds_list_add_tail(&move->queued, &hub->cluster->moves.refused);
+        move->refused = true;
+    }
+}
+
 /* ---- Review of moves ------------------------------------------------------------------------- */
 
 void ph_moves_lost(struct ph_hub *hub, uint16_t member)
@@ -218,7 +283,7 @@ static void leave_behind(struct ph_hub *hub, struct ph_transfer *move)
     static const char why[] = "others took it over";
     struct ph_child_info info;
     ph_child_inspect_rcu(ph_entry_child(move->entry), &info);
-    const struct ph_figures figures = {.updates = info.handled}; /* a full store goes by them */
+    const struct ph_figures figures = {.ran_ms = move->ran_ms, .updates = info.handled};
     ph_conflict_keep(hub, move->entry, &move->state.text, &figures, why);
     ph_move_discard(hub, move, why);
 }
@@ -240,7 +305,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
         ask_again(hub, move);
         return;
     }
-    bool elsewhere = is_elsewhere(cluster, move);
+    bool elsewhere = is_elsewhere(cluster, move) && !ph_merge_would_win(hub, move);
     if (!elsewhere && (ph_cluster_is_on_its_way(hub, move->entry) || lacks_title(hub, move))) {
         cluster->moves.review_later = true;
         return;

@@ -14,6 +14,7 @@ struct ph_entry;
 struct ph_hub;
 struct ph_block_hashes;
 struct ph_text;
+struct ph_transfer;
 
 /* Starts a move if the budget allows; otherwise the entry is looked at again later. */
 void ph_move_begin(struct ph_hub *, struct ph_entry *, uint16_t target);
@@ -21,6 +22,8 @@ void ph_moves_lost(struct ph_hub *, uint16_t member); /* the member has left the
 /* Looks at all moves again, in slices. Needed when a session begins, because requests of the
  * previous one may have been lost. */
 void ph_moves_review(struct ph_hub *);
+/* The target does not run the child: its answer to a TAKE or PATCH, or to the CANCEL of one. */
+void ph_move_refused(struct ph_hub *, struct ph_transfer *, int code, const char *why);
 void ph_moves_tick(struct ph_cluster *); /* at least with each heartbeat */
 /* The state was sent: only the target's answer decides what happens to the child. */
 bool ph_move_is_sent(const struct ph_entry *);

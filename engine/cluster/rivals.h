@@ -44,6 +44,8 @@ void ph_rivals_forget(struct ph_entry *);
 
 /* The placement of the winner that the instance here must yield to now, or NULL. */
 const struct ph_placement *ph_rivals_yields_to(const struct ph_hub *, const struct ph_entry *);
+/* The instance here was saved for a move. Would it win against all known ones, if it ran again? */
+bool ph_rivals_would_win(const struct ph_hub *, const struct ph_entry *);
 /* If the instance here wins and another one has an epoch at least as high, gives it a higher
  * epoch. */
 void ph_rivals_outlive(struct ph_hub *, struct ph_entry *);

@@ -11,6 +11,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/extras.h"
 #include "engine/base/op.h"
+#include "engine/child/saved_state.h"
 
 static int set_up(void **state)
 {
@@ -455,7 +456,8 @@ static void renewed_epoch_answers_no_start(void **state)
 }
 
 /* n1 has sent the state to n2, which dies without an answer. The other side of a partition has
- * taken the child over, and its move from n3 to n4 ends just then. The rows of n4 reach n1 late. */
+ * taken the child over and restarted it, so that it wins. Its move from n3 to n4 ends just then.
+ * The rows of n4 reach n1 late. */
 static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
 {
     (void)state;
@@ -468,6 +470,7 @@ static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
     fc_split(c, 0x03);
     fc_run(c, 7000);
     assert_int_equal(fc_wait(c, fc_pin(c, 2, id, "n3"), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 2), id), 1000), 0);
     c->pipes[2][3].stream_ms = 3300;
     fc_pin(c, 2, id, "n4");
     fc_run(c, 100);
@@ -485,10 +488,71 @@ static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
     fc_destroy(c);
 }
 
+/* n1 stands still while the state is on its way to that node, and the others take the child over.
+ * Returns the node on which they did. */
+static unsigned stall_amid_move(struct fake_cluster *c, char id[16], unsigned target)
+{
+    const char name[] = {'n', (char)('1' + target), '\0'};
+    fc_start_one(c, id);
+    fc_send(c, 0, id, "work");
+    fc_run(c, 700);
+    c->pipes[0][target].stream_ms = 60000;
+    fc_pin(c, 0, id, name);
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    c->nodes[0]->paused_ms = c->now_ms + 6000;
+    fc_run(c, 5000);
+    c->pipes[0][target].stream_ms = 0;
+    fc_break(c, 0, target);
+    assert_string_not_equal(fc_state(c, id), "born n1");
+    return other_node(c, id);
+}
+
+/* It wins as it would have at rest, also where the younger one runs on the target. */
+static void elder_goes_on_after_a_stall_amid_its_move(void **state)
+{
+    (void)state;
+    unsigned on_target = 0;
+    for (unsigned target = 1; target <= 2; target++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(3, "");
+        on_target += stall_amid_move(c, id, target) == target;
+        fc_run(c, 10000);
+        fc_settle(c);
+        assert_int_equal(fc_where(c, id), target);
+        assert_memory_equal(fc_state(c, id), "born n1", strlen("born n1"));
+        fc_destroy(c);
+    }
+    assert_true(on_target > 0);
+}
+
+/* Then it does not start again, and its state is kept with the time for which it ran. */
+static void moving_elder_yields_to_a_restart(void **state)
+{
+    (void)state;
+    for (unsigned target = 1; target <= 2; target++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(3, "");
+        unsigned rival = stall_amid_move(c, id, target);
+        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, rival), id), 500), 0);
+        fc_run(c, 10000);
+        fc_settle(c);
+        assert_int_equal(c->nodes[0]->starts, 1);
+        const struct ph_conflict *kept = fc_hub(c, 0)->hub.cluster->merges.conflicts.first;
+        if (!kept)
+            kept = fc_hub(c, rival)->hub.cluster->merges.conflicts.first;
+        assert_non_null(kept);
+        assert_in_range(kept->saved_state->ran_ms, 700, 5000);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         RIVALS_TEST(elder_goes_on),
+        cmocka_unit_test(elder_goes_on_after_a_stall_amid_its_move),
+        cmocka_unit_test(moving_elder_yields_to_a_restart),
         RIVALS_TEST(age_goes_with_a_move),
         RIVALS_TEST(outdated_row_ends_no_instance),
         RIVALS_TEST(retained_state_keeps_its_age),
