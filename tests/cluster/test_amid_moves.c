@@ -35,7 +35,7 @@ static void child_that_is_stopped_on_its_way_is_remembered(void **state)
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), id), 2000), 0);
     assert_int_equal(c->nodes[1]->starts, 0);
     assert_non_null(ph_past_find(&fc_hub(c, 0)->hub, id, strlen(id)));
-    assert_non_null(fake_last(fc_hub(c, 0), "child_stopped", id));
+    assert_string_equal(fake_last(fc_hub(c, 0), "child_stopped", id)->type, "child_stopped");
 }
 
 /* A start on the target is not yet an arrival: it may fail. */

@@ -86,7 +86,8 @@ static void lose_the_heir(struct scene s)
 {
     s.c->drop[PH_FRAME_STATE] = 1000;
     fc_run(s.c, FENCED_MS);
-    assert_non_null(fake_last(fc_hub(s.c, s.replica), "replica_promoted", "c-1"));
+    assert_string_equal(fake_last(fc_hub(s.c, s.replica), "replica_promoted", "c-1")->type,
+                        "replica_promoted");
     fc_kill(s.c, s.replica, false);
     s.c->drop[PH_FRAME_STATE] = 0;
 }
@@ -100,7 +101,7 @@ static void state_that_fences_have_dropped_is_told_once(void **state)
     s.c->nodes[s.primary]->slow = true;
     fc_heal(s.c);
     fc_run(s.c, FENCED_MS);
-    assert_non_null(fake_last(fc_hub(s.c, s.primary), "state_lost", "c-1"));
+    assert_string_equal(fake_last(fc_hub(s.c, s.primary), "state_lost", "c-1")->type, "state_lost");
     s.c->nodes[s.primary]->slow = false;
     fc_crash(s.c, s.primary, "c-1");
     finish(s, "born", 1);

@@ -147,9 +147,9 @@ static void requests_to_a_lost_target_fail_in_slices(void **state)
     fc_run(c, 20);
     fc_hub(c, N1)->hub.slice_max = 8;
     fc_kill(c, N2, false);
-    for (unsigned ms = 0; ms < 1000 && !fake_last(fc_hub(c, N1), "node_down", ""); ms++)
+    for (unsigned ms = 0; ms < 1000 && !fake_count_records(fc_hub(c, N1), "node_down"); ms++)
         fc_run(c, 1);
-    assert_non_null(fake_last(fc_hub(c, N1), "node_down", ""));
+    assert_string_equal(fake_last(fc_hub(c, N1), "node_down", "")->type, "node_down");
     assert_int_equal(fc_wait(c, op, 1), 1);
     assert_int_not_equal(fc_wait(c, op, 5000), 1);
     assert_int_equal(ph_op_result(op)->failed, 2000);
