@@ -59,9 +59,10 @@ void ph_kind_prepared(struct ph_child *child, uint32_t instance)
     report_bare(child, PH_REPORT_STANDBY, instance);
 }
 
-void ph_kind_ending(struct ph_child *child, uint32_t instance)
+void ph_kind_ending(struct ph_child *child, uint32_t instance, uint32_t bytes)
 {
-    report_bare(child, PH_REPORT_ENDING, instance);
+    report(child, &(struct ph_child_report){
+                      .type = PH_REPORT_ENDING, .instance = instance, .bytes = bytes});
 }
 
 void ph_kind_asks_time(struct ph_child *child, uint32_t instance, uint32_t more_ms)

@@ -29,7 +29,10 @@ struct ph_child_report {
     struct ph_text state;
     struct ph_block_hashes hashes; /* owned; hashes of the state's blocks, or none */
     const char *note, *text;       /* borrowed */
-    uint32_t more_ms;
+    union {
+        uint32_t more_ms;
+        uint32_t bytes; /* ENDING: of the state */
+    };
 };
 
 /* An order was carried out without trouble: UP, STANDBY, or DOWN with exit code 0. */
@@ -60,8 +63,8 @@ void ph_kind_down(struct ph_child *, uint32_t instance, const struct ph_exit *,
  * empty state also has data in the report, to distinguish it from none. */
 void ph_kind_down_saved(struct ph_child *, uint32_t instance, struct ph_text *state,
                         struct ph_block_hashes *);
-/* The state is saved, and the instance was told to end. ph_kind_down_saved follows. */
-void ph_kind_ending(struct ph_child *, uint32_t instance);
+/* A state of that size is saved, and the instance was told to end. ph_kind_down_saved follows. */
+void ph_kind_ending(struct ph_child *, uint32_t instance, uint32_t bytes);
 /* The instance was told to end, and asks for that much time from now on. */
 void ph_kind_asks_time(struct ph_child *, uint32_t instance, uint32_t more_ms);
 /* The instance continues after a COPY. `state`, which is moved, is its state at that time. */

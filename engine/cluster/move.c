@@ -259,7 +259,9 @@ struct ph_transfer *ph_moves_next_ready(const struct ph_hub *hub)
     if (ready->next == ready)
         return NULL;
     struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
-    return ph_moves_may_save(hub) || (move->crowded && may_retry(hub)) ? move : NULL;
+    bool may = ph_moves_may_save(hub) || (move->crowded && may_retry(hub)) ||
+               !ph_move_may_be_large(ph_entry_child(move->entry));
+    return may ? move : NULL;
 }
 
 void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
@@ -275,6 +277,16 @@ void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
     /* The estimate follows growth at once and falls slowly, so that it errs on the safe side. */
     cluster->moves.state_bytes =
         bytes > cluster->moves.state_bytes ? bytes : (cluster->moves.state_bytes * 7 + bytes) / 8;
+}
+
+void ph_move_has_size(struct ph_hub *hub, const struct ph_child *child, uint64_t bytes)
+{
+    struct ph_transfer *move = ph_child_entry(child) ? ph_entry_move(ph_child_entry(child)) : NULL;
+    if (!move || !move->counted)
+        return;
+    move->bytes = bytes;
+    ph_move_note_saved(hub, move);
+    ph_move_reserve(hub, move, bytes);
 }
 
 bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)

@@ -259,7 +259,10 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
     if (cancel_if_pointless(hub, move))
         return;
     move->ready = true;
-    cds_list_add_tail(&move->queued, &hub->cluster->moves.ready);
+    if (ph_moves_may_save(hub) || ph_move_may_be_large(ph_entry_child(move->entry)))
+        cds_list_add_tail(&move->queued, &hub->cluster->moves.ready);
+    else /* it needs no room, so it passes those that wait for some */
+        cds_list_add(&move->queued, &hub->cluster->moves.ready);
 }
 
 void ph_moves_work_ready(struct ph_hub *hub)

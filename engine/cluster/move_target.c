@@ -27,6 +27,9 @@
 #include "engine/cluster/rivals.h"
 #include "engine/hub/role.h"
 
+/* The target is not told whether the move was put off, aborted or late. */
+#define CALLED_OFF "called off before its state came"
+
 struct offer {
     struct ph_move_subject about;
     struct ph_move_place place;
@@ -212,16 +215,42 @@ static void answer(struct ph_hub *hub, const struct ph_transfer *move, enum ph_m
 
 /* ---- Prepare --------------------------------------------------------------------------------- */
 
+/* The answer goes ahead of the instance's end, which may take long. Otherwise the source would
+ * pause the child meanwhile, only to be refused. */
+void ph_move_give_up_standby(struct ph_hub *hub, struct ph_transfer *move)
+{
+    answer(hub, move, PH_MOVE_PREPARE, PH_ECANCELED, CALLED_OFF);
+    ph_move_stand_down(hub, move);
+}
+
+static uint64_t standby_ms(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return ph_move_time_to_prepare_ms(hub, move->entry, 0) + hub->options.migrate_timeout_ms;
+}
+
+/* Is the child being saved, or may it wait for its turn behind others that keep arriving? */
+static bool may_yet_come(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_placement *at =
+        ph_directory_placement(hub->directory, move->entry, move->member);
+    const struct ph_flow *others = &hub->cluster->members[move->member]->received;
+    return (at && ph_placement_state(at) == PH_STATE_MOVING) ||
+           (others->moves && hub->now_ms < ph_deadline(others->last_ms, standby_ms(hub, move)));
+}
+
 static void stand_down_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    ph_move_stand_down(hub, ph_container_of(timer, struct ph_transfer, deadline));
+    struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
+    if (move->phase == PH_MOVE_STANDBY && may_yet_come(hub, move))
+        ph_move_arm(hub, move, hub->options.migrate_timeout_ms, stand_down_late);
+    else
+        ph_move_give_up_standby(hub, move);
 }
 
 /* Limits the time that a standby instance waits, in case the source never sends the state. */
 static void arm_standby(struct ph_hub *hub, struct ph_transfer *move)
 {
-    uint64_t prepare_ms = ph_move_time_to_prepare_ms(hub, move->entry, 0);
-    ph_move_arm(hub, move, prepare_ms + hub->options.migrate_timeout_ms, stand_down_late);
+    ph_move_arm(hub, move, standby_ms(hub, move), stand_down_late);
 }
 
 /* A source has one move of a child at a time. So after any refusal a standby instance for it is
@@ -283,9 +312,6 @@ void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)
     move->phase = PH_MOVE_STANDBY;
     answer(hub, move, PH_MOVE_PREPARE, 0, "");
 }
-
-/* The target is not told whether the move was put off, aborted or late. */
-#define CALLED_OFF "called off before its state came"
 
 void ph_move_stand_down(struct ph_hub *hub, struct ph_transfer *move)
 {

@@ -353,7 +353,7 @@ static bool review(struct ph_hub *hub, struct ph_transfer *move)
         return settle_lost(hub, move);
     hub->cluster->moves.review_lost |= lost;
     if (is_forgotten_standby(hub, move)) {
-        ph_move_stand_down(hub, move);
+        ph_move_give_up_standby(hub, move);
         return true;
     }
     bool canceled = hub->cluster->moves.cancel && ph_move_is_early(move) &&

@@ -24,6 +24,8 @@ void ph_moves_lost(struct ph_hub *, uint16_t member); /* the member has left the
 void ph_moves_review(struct ph_hub *);
 /* The target does not run the child: its answer to a TAKE or PATCH, or to the CANCEL of one. */
 void ph_move_refused(struct ph_hub *, struct ph_transfer *, int code, const char *why);
+/* The target stops a standby instance that the source may still count on, and tells it so. */
+void ph_move_give_up_standby(struct ph_hub *, struct ph_transfer *);
 void ph_moves_tick(struct ph_cluster *); /* at least with each heartbeat */
 /* The state was sent: only the target's answer decides what happens to the child. */
 bool ph_move_is_sent(const struct ph_entry *);
@@ -50,6 +52,9 @@ void ph_moves_fini(struct ph_hub *);
 void ph_move_source_is_gone(struct ph_entry *);
 /* The child of an incoming move runs (code 0), or could not start. */
 void ph_move_arrived(struct ph_hub *, struct ph_entry *, int code, const char *why);
+
+/* A process has given a state of that size, and may take long to end. It may not be moving. */
+void ph_move_has_size(struct ph_hub *, const struct ph_child *, uint64_t bytes);
 
 /* For struct ph_child_watch. */
 void ph_move_ending(struct ph_hub *, struct ph_child *, uint64_t within_ms);

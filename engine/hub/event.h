@@ -82,9 +82,13 @@ struct ph_event {
             struct ph_spec **earlier_specs; /* one like `spec` for each of them, or NULL */
         } hook_done;
         struct {
-            struct ph_child *child;     /* borrowed: it exists until its `down` was handled */
-            uint32_t instance, more_ms; /* `more_ms`: of CHILD_ASKS_TIME */
-            struct ph_exit *exit;       /* end (NULL: exit code 0), or why a save or merge failed */
+            struct ph_child *child; /* borrowed: it exists until its `down` was handled */
+            uint32_t instance;
+            union {
+                uint32_t more_ms; /* of CHILD_ASKS_TIME */
+                uint32_t bytes;   /* of CHILD_ENDING: the size of the state */
+            };
+            struct ph_exit *exit; /* end (NULL: exit code 0), or why a save or merge failed */
             /* Owned: the saved or copied state, or the one that a failed start did not load. */
             struct ph_text saved;
             struct ph_block_hashes hashes; /* hashes of the state's blocks, or none; owned */

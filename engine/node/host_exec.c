@@ -43,7 +43,7 @@ static struct ph_event *child_event(struct ph_child *child, const struct ph_chil
     struct ph_event *event = ph_event_create(types[report->type]);
     event->child.child = child;
     event->child.instance = report->instance;
-    event->child.more_ms = report->more_ms;
+    event->child.more_ms = report->more_ms; /* or `bytes` */
     event->child.saved = report->state;
     event->child.hashes = report->hashes;
     if (report->exit) {

@@ -18,6 +18,7 @@
 #include "engine/cluster/fence.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/gossip.h"
+#include "engine/cluster/moves.h"
 #include "engine/cluster/options.h"
 #include "engine/cluster/outdated.h"
 #include "engine/cluster/replicas.h"
@@ -220,6 +221,14 @@ static void on_child(struct ph_hub *hub, struct ph_event *event)
     ph_super_handle(hub, child, &call);
 }
 
+static void on_ending(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_child *child = event->child.child;
+    if (atomic_load_explicit(&child->instance, memory_order_relaxed) == event->child.instance)
+        ph_move_has_size(hub, child, event->child.bytes);
+    on_child(hub, event);
+}
+
 /* For a passive replica that is all of its start. */
 static void stands_by(struct ph_hub *hub, struct ph_child *child)
 {
@@ -391,7 +400,7 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_CHILD_UP] = on_child,
     [PH_EVENT_CHILD_PREPARED] = on_prepared,
     [PH_EVENT_CHILD_DOWN] = on_child,
-    [PH_EVENT_CHILD_ENDING] = on_child,
+    [PH_EVENT_CHILD_ENDING] = on_ending,
     [PH_EVENT_CHILD_ASKS_TIME] = on_child,
     [PH_EVENT_CHILD_NOT_SAVED] = on_child,
     [PH_EVENT_CHILD_COPIED] = on_child,

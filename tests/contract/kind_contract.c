@@ -62,6 +62,7 @@ static void take_note(struct contract_stage *stage, struct ph_child_report *repo
         break;
     case PH_REPORT_ENDING:
         reports->endings++;
+        reports->ending_bytes = report->bytes;
         break;
     case PH_REPORT_ASKS_TIME: /* only processes do, and only on their notify sockets */
     case PH_REPORT_CONSENTS:

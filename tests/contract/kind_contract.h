@@ -40,6 +40,7 @@ struct contract_kind {
 struct contract_reports {
     unsigned ups, downs, notes, late_ups; /* late: after the down of the same instance */
     unsigned saves, not_saved, endings;   /* downs with a state; that failed; that were said */
+    uint32_t ending_bytes;                /* the size of the state that was said last */
     unsigned copies, hashes; /* states of what goes on; downs with hashes that are right */
     unsigned prepares;
     unsigned merges; /* states that were joined, or not; of the last one: */

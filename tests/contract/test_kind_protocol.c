@@ -479,6 +479,7 @@ static void saved_child_is_ended(void **state)
     end(stage); /* as the hub does when its time is up */
     assert_int_equal(contract_reports(stage).saves, 1);
     assert_int_equal(contract_reports(stage).endings, 1);
+    assert_int_equal(contract_reports(stage).ending_bytes, strlen("fine"));
     struct ph_text text = contract_take_saved(stage);
     assert_string_equal(ph_text_str(&text), "fine");
     ph_text_fini(&text);

@@ -47,7 +47,7 @@ static void protocol_saved(struct ph_child_protocol *protocol)
     struct ph_process *process = of_protocol(protocol);
     ph_check_end(&process->check);
     ph_process_tell_to_end(process);
-    ph_kind_ending(process->child, process->instance);
+    ph_kind_ending(process->child, process->instance, (uint32_t)protocol->saved.length);
 }
 
 /* The program continues. False: it was told to stop in the meantime. */
