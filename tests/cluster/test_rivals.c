@@ -526,7 +526,29 @@ static void elder_goes_on_after_a_stall_amid_its_move(void **state)
     assert_true(on_target > 0);
 }
 
-/* Then it does not start again, and its state is kept with the time for which it ran. */
+/* n1 cannot know whether its target has the state, which is in doubt until that node is lost. By
+ * then n1 has met the other side of a partition, which has begun the child anew. */
+static void elder_goes_on_after_the_loss_of_its_target(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    fc_send(c, 0, id, "work");
+    c->pipes[0][1].stream_ms = 60000;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    fc_split(c, 0x03);
+    fc_run(c, 7000);
+    assert_int_equal(fc_where(c, id), 2);
+    fc_heal(c);
+    fc_run(c, 3000);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 1);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_memory_equal(fc_state(c, id), "born n1", strlen("born n1"));
+}
+
+/* An elder that would lose does not start again. Its state is kept with its run time. */
 static void moving_elder_yields_to_a_restart(void **state)
 {
     (void)state;
@@ -552,6 +574,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RIVALS_TEST(elder_goes_on),
         cmocka_unit_test(elder_goes_on_after_a_stall_amid_its_move),
+        RIVALS_TEST(elder_goes_on_after_the_loss_of_its_target),
         cmocka_unit_test(moving_elder_yields_to_a_restart),
         RIVALS_TEST(age_goes_with_a_move),
         RIVALS_TEST(outdated_row_ends_no_instance),

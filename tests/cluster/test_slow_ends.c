@@ -28,7 +28,7 @@ static struct fake_cluster *create(const char *options, const char *ids)
     struct fake_cluster *c = fc_create_settled(2, options);
     assert_int_equal(fc_wait(c, fc_drain(c, SOURCE, "n2", true), 1000), 0);
     start_on_source(c, ids, "shutdown=200s");
-    start_on_source(c, "plain", "args=plain shutdown=200s");
+    start_on_source(c, "plain", "args=plain-program shutdown=200s");
     start_on_source(c, "other-[1..4]", "args=plain");
     assert_int_equal(fc_wait(c, fc_drain(c, SOURCE, "n2", false), 1000), 0);
     fc_settle(c);
@@ -97,17 +97,6 @@ static void large_states_wait_for_room(void **state)
     fc_destroy(c);
 }
 
-/* It has no state that needs room. */
-static void plain_process_passes_those_that_wait(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = create("", "c-[1..300]");
-    begin_moving(c, "c-[1..300]");
-    begin_moving(c, "plain");
-    assert_int_equal(phase_of(c, SOURCE, "plain"), PH_MOVE_SAVING);
-    fc_destroy(c);
-}
-
 /* The child may take its whole shutdown= to end. */
 static void standby_waits_for_a_child_that_ends(void **state)
 {
@@ -127,6 +116,17 @@ static const char *crowd_one_out(struct fake_cluster *c)
     assert_int_equal(give_states(c, MIB), 64);
     assert_false(cds_list_empty(&desk(c, SOURCE)->ready));
     return cds_list_first_entry(&desk(c, SOURCE)->ready, struct ph_transfer, queued)->entry->id;
+}
+
+/* It has no state that needs room. */
+static void plain_process_passes_those_that_wait(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("migration=hot", "c-[1..65]");
+    (void)crowd_one_out(c);
+    begin_moving(c, "plain");
+    assert_int_equal(phase_of(c, SOURCE, "plain"), PH_MOVE_SAVING);
+    fc_destroy(c);
 }
 
 /* Other children arrive, so its turn will come. */

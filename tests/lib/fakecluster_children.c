@@ -396,15 +396,16 @@ static bool has_args(const struct ph_spec *spec, const char *args)
     return spec->args && strcmp(spec->args, args) == 0;
 }
 
-/* With the arguments `plain` it is an ordinary program, without a standby instance. */
+/* With the arguments `plain` it is an ordinary program, without a standby instance. With
+ * `plain-program` its target is asked first, too. */
 static bool kid_can_prepare(const struct ph_spec *spec)
 {
-    return !has_args(spec, "plain");
+    return !has_args(spec, "plain") && !has_args(spec, "plain-program");
 }
 
 static bool kid_may_lack(const struct ph_spec *spec)
 {
-    return has_args(spec, "program") || has_args(spec, "loaded");
+    return has_args(spec, "program") || has_args(spec, "plain-program") || has_args(spec, "loaded");
 }
 
 static uint64_t kid_start_ms(const struct ph_child *child)
