@@ -2,6 +2,8 @@
  * began, and which `restart` or replacement it follows. */
 #include "engine/cluster/rivals.h"
 
+#include "engine/base/extras.h"
+
 /* A claim lies in this node's placement. Until that has it, it lies in struct ph_more. */
 static const struct ph_placement *holder(const struct ph_entry *entry)
 {
@@ -86,6 +88,27 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
     entry->goes_on = !instance; /* an alter hook may still delay the instance */
     if (claim.obeys > ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = claim.obeys;
+}
+
+/* Only by its age, since the other rules favour the rivals. A copy of the same move is as old. */
+static bool is_ahead_of(const struct ph_cluster *cluster, struct ph_claim own,
+                        const struct ph_placement *other)
+{
+    struct ph_claim claim = ph_placement_claim(other);
+    return cluster->members[other->member]->protocol >= PH_PROTOCOL_EXTRAS &&
+           own.born < claim.born && ph_claim_follows(own, claim.obeys);
+}
+
+bool ph_rivals_would_win(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    struct ph_claim own = ph_rivals_claim(entry);
+    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
+        if (at->member && ph_cluster_in_view(cluster, at->member) &&
+            !ph_directory_is_void(cluster->directory, at) && !is_ahead_of(cluster, own, at))
+            return false;
+    return own.born && !ph_quorum_is_exclusive(hub) &&
+           ph_claim_follows(own, ph_entry_rare(entry)->anew);
 }
 
 void ph_rivals_note_merged(struct ph_entry *entry)

@@ -170,7 +170,7 @@ struct ph_member {
     struct ph_move_window window;
     struct ph_retry_window retries;
 
-    /* By move_source.c: */
+    /* By move_source.c, move_answers.c: */
     struct ph_loaded_modules modules;
     uint64_t move_confirmed_ms; /* the last time */
 

@@ -227,6 +227,13 @@ bool ph_move_is_standby(const struct ph_entry *entry)
            (move->phase == PH_MOVE_PREPARING || move->phase == PH_MOVE_STANDBY);
 }
 
+/* Programs without a socket may take long to end, and few leave a memfd. They are exempt from the
+ * limit on bytes in flight, so that they neither wait for it nor use it up. */
+bool ph_move_may_be_large(const struct ph_child *child)
+{
+    return ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child));
+}
+
 /* The sizes of states are unknown until they are saved, so the limit uses an estimate: the number
  * of current saves times the size of recent states. The number of concurrent saves grows with the
  * number of sizes seen. One child may always be saved, however large its state is. */

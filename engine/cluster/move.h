@@ -31,7 +31,7 @@
  *   move_window.c  how many one target gets at a time
  *   move_time.c    longer time-outs for a child that needs them
  *   move_batch.c   one request for many children, both sides
- *   move_source.c  the source
+ *   move_source.c  the source; move_answers.c: what it makes of the answers
  *   move_request.c its requests as records
  *   move_target.c  the target
  *   move_copy.c    copies of large states, both sides
@@ -143,6 +143,7 @@ bool ph_move_is_lost(const struct ph_hub *, const struct ph_transfer *);
  * target that has lost this node does not answer, but then the session has ended, or its row was
  * seen.) */
 bool ph_move_was_ignored(const struct ph_hub *, const struct ph_transfer *);
+bool ph_move_may_be_large(const struct ph_child *); /* does its state count against the budget? */
 /* May another child be paused and saved now? Limits the bytes of states in flight. */
 bool ph_moves_may_save(const struct ph_hub *);
 struct ph_transfer *ph_moves_next_ready(const struct ph_hub *); /* NULL: none may be saved now */
@@ -160,7 +161,6 @@ bool ph_move_is_urgent(const struct ph_hub *, const struct ph_entry *,
 /* This node leaves and no other node can run the child: the target only keeps it. */
 bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t target);
 bool ph_moves_are_below_limit(const struct ph_hub *); /* of `move.in_flight` */
-bool ph_move_may_be_large(const struct ph_child *);   /* does its state count against the budget? */
 
 /* ---- move_source.c ---------------------------------------------------------------------- */
 
@@ -171,8 +171,8 @@ void ph_move_discard(struct ph_hub *, struct ph_transfer *, const char *why);
 /* Cancels a move before its state was sent: the child continues here and is moved later. */
 void ph_move_cancel(struct ph_hub *, struct ph_transfer *, const char *why);
 void ph_move_withdraw(struct ph_hub *, struct ph_transfer *, const char *why); /* the child ends */
-/* Drops a move whose state was sent, because the child is not wanted any more. */
-void ph_move_abandon(struct ph_hub *, struct ph_transfer *);
+void ph_move_abandon(struct ph_hub *, struct ph_transfer *); /* sent, and not wanted any more */
+void ph_move_copy_answered(struct ph_hub *, struct ph_transfer *, int code); /* for one piece */
 
 void ph_move_arm(struct ph_hub *, struct ph_transfer *, uint64_t after_ms,
                  void (*fire)(struct ph_hub *, struct ph_hub_timer *));

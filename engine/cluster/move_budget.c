@@ -12,13 +12,6 @@ enum {
     HOLD_MS = 5,
 };
 
-/* Programs without a socket may take long to end, and few leave a memfd. They are exempt from the
- * limit on bytes in flight, so that they neither wait for it nor use it up. */
-bool ph_move_may_be_large(const struct ph_child *child)
-{
-    return ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child));
-}
-
 /* What is still here when the time of an ending node is up loses its state. */
 static bool hurries(const struct ph_hub *hub)
 {

@@ -6,7 +6,7 @@
  *   preparing  ph_move_queue (the target is ready), ph_move_cancel
  *   saving     ph_move_saved, ph_move_copied (large state), ph_move_not_saved, ph_move_crowded
  *   copying    go_on_copying
- *   sent       handle_answer, then ph_move_look; moves.c if the target is lost or has refused
+ *   sent       move_answers.c, then ph_move_look; moves.c if the target is lost or has refused
  *
  * A cancel is safe until the state is sent, because the child still has everything. Afterwards the
  * target may run the child, so only its answer decides.
@@ -341,10 +341,10 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
 /* Ends a successful move, but only when the child's new placement is known here. Between the
  * target's answer and that update no node would seem to have the child, and it would be started
  * again. */
-static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
+void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_entry *entry = move->entry;
+    struct ph_transfer *move = ph_entry_move(entry);
     struct ph_super_call call = {
         .event = PH_SUPER_MOVED, .kept = move->left, .placed = move->places};
     const struct ph_member *member = cluster->members[move->member];
@@ -362,11 +362,6 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
     ph_parting_drain(hub, ph_entry_child(entry), move->grace);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
-}
-
-void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
-{
-    end_if_seen(hub, ph_entry_move(entry));
 }
 
 /* ---- Copy of a large state ------------------------------------------------------------------- */
@@ -443,7 +438,7 @@ static void copy_later(struct ph_hub *hub, struct ph_hub_timer *timer)
     go_on_copying(hub, ph_container_of(timer, struct ph_transfer, deadline));
 }
 
-static void copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code)
+void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code)
 {
     struct ph_precopy *copy = move->copy;
     if (code) {
@@ -643,101 +638,4 @@ void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *w
     ph_mail_give_back(hub, entry, NULL, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_super_handle(hub, ph_entry_child(entry), &call);
-}
-
-/* ---- Answers of the target ------------------------------------------------------------------- */
-
-struct answer {
-    enum ph_move_verb about;
-    uint64_t number;
-    const char *id;
-    size_t length;
-    int code;
-    char why[PH_MOVE_TEXT_MAX + 1];
-};
-
-static void read_answer(struct ph_unpack *frame, struct answer *answer)
-{
-    size_t length;
-    answer->number = ph_unpack_uint(frame, UINT64_MAX);
-    answer->id = ph_unpack_str(frame, PH_ID_MAX, &answer->length);
-    answer->code = -(int)ph_unpack_uint(frame, 1 << 16);
-    const char *why = ph_unpack_str(frame, PH_MOVE_TEXT_MAX, &length);
-    if (frame->broken)
-        return;
-    memcpy(answer->why, why, length);
-    answer->why[length] = '\0';
-}
-
-/* An answer counts only in the phase that waits for it. Late answers of earlier phases are
- * ignored. */
-static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const struct answer *answer)
-{
-    bool standing_by = move->phase == PH_MOVE_PREPARING && !move->ready;
-    bool prepared = answer->about == PH_MOVE_PREPARE || answer->about == PH_MOVE_ASK;
-    bool sent = move->phase == PH_MOVE_SENT && !prepared && answer->about != PH_MOVE_COPY;
-    move->unfit = answer->code == PH_EFAILED;
-    if (standing_by && prepared && answer->code == 0)
-        ph_move_queue(hub, move);
-    else if (move->phase == PH_MOVE_COPYING && answer->about == PH_MOVE_COPY &&
-             (answer->code == 0 || answer->code == PH_ELIMIT))
-        copy_answered(hub, move, answer->code);
-    else if (ph_move_is_early(move) && answer->code)
-        ph_move_cancel(hub, move, answer->why);
-    else if (move->phase == PH_MOVE_SAVING && answer->code)
-        ph_move_copy_drop(move); /* the standby instance is gone, and with it the copy */
-    else if (!sent)
-        return;
-    else if (answer->code && !move->confirmed)
-        ph_move_refused(hub, move, answer->code, answer->why);
-    else {
-        if (!move->confirmed)
-            move->confirmed_ms = hub->now_ms;
-        move->confirmed = move->arrived = true;
-        hub->cluster->members[move->member]->move_confirmed_ms = hub->now_ms;
-        end_if_seen(hub, move); /* the target runs the child: waits for its placement */
-    }
-}
-
-/* The target confirms a range of places. The batch ends with its last move, maybe in this loop. */
-static void read_range(struct ph_hub *hub, const struct ph_member *member, struct ph_unpack *frame)
-{
-    uint64_t generation = ph_unpack_uint(frame, UINT64_MAX);
-    uint64_t number = ph_unpack_uint(frame, UINT64_MAX);
-    uint64_t place = ph_unpack_uint(frame, PH_MOVE_BATCH_MAX);
-    uint64_t end = place + ph_unpack_uint(frame, PH_MOVE_BATCH_MAX);
-    struct answer answer = {.code = 0};
-    if (frame->broken || generation != hub->cluster->generation)
-        return;
-    for (; place < end; place++) {
-        const struct ph_move_batch *batch = ph_move_batch_find(hub->cluster, member->slot, number);
-        if (!batch || end > batch->count)
-            return;
-        answer.about = batch->verb;
-        ph_move_batch_prefetch(batch, place);
-        if (batch->moves[place])
-            handle_answer(hub, batch->moves[place], &answer);
-    }
-}
-
-void ph_cluster_read_move_replies(struct ph_hub *hub, struct ph_member *member,
-                                  struct ph_unpack *frame)
-{
-    uint32_t count = ph_unpack_array(frame, PH_MOVE_RECORDS_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        struct answer answer;
-        answer.about = (enum ph_move_verb)ph_unpack_uint(frame, PH_MOVE_VERBS - 1);
-        if (answer.about == PH_MOVE_BATCH) {
-            read_range(hub, member, frame);
-            continue;
-        }
-        read_answer(frame, &answer);
-        if (frame->broken)
-            return;
-        struct ph_entry *entry = ph_directory_find_rcu(hub->directory, answer.id, answer.length);
-        struct ph_transfer *move = entry ? ph_entry_move(entry) : NULL;
-        if (move && !move->incoming && move->number == answer.number &&
-            move->member == member->slot)
-            handle_answer(hub, move, &answer);
-    }
 }

@@ -107,20 +107,6 @@ const struct ph_placement *ph_rivals_yields_to(const struct ph_hub *hub,
     return !claims || ph_placement_epoch(winner) > epoch ? winner : NULL;
 }
 
-/* Only by its age, since the other rules favour the rivals. A copy of the same move is as old. */
-bool ph_rivals_would_win(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    struct ph_claim own = ph_rivals_claim(entry);
-    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
-        if (at->member && ph_cluster_in_view(cluster, at->member) &&
-            !ph_directory_is_void(cluster->directory, at) &&
-            (at->born <= own.born || !ph_claim_follows(own, ph_placement_claim(at).obeys)))
-            return false;
-    return own.born && claims_count(hub, entry) &&
-           ph_claim_follows(own, ph_entry_rare(entry)->anew);
-}
-
 /* The placement that the child was moved from may still be known, and does not count. */
 void ph_rivals_note(struct ph_entry *entry, const struct ph_placement *other)
 {
