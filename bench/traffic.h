@@ -3,8 +3,8 @@
  * wait for one answer before the next call, or slow answers would lighten the load.
  *
  * The rate is 50,000 calls a second. A call verifies the whole state, so large states get only as
- * many calls as make 250 MB a second. At most 16,384 calls wait; one that fails ends the
- * measurement.
+ * many calls as make 250 MB a second. It pauses only while 16,384 calls wait. One that
+ * fails ends the measurement.
  */
 #ifndef PH_BENCH_TRAFFIC_H
 #define PH_BENCH_TRAFFIC_H

@@ -236,7 +236,8 @@ bool ph_move_may_be_large(const struct ph_child *child)
 
 /* The sizes of states are unknown until they are saved, so the limit uses an estimate: the number
  * of current saves times the size of recent states. The number of concurrent saves grows with the
- * number of sizes seen. One child may always be saved, however large its state is. */
+ * number of sizes seen. One child may be saved whenever there is any room, whatever the estimate.
+ */
 bool ph_moves_may_save(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -244,7 +245,7 @@ bool ph_moves_may_save(const struct ph_hub *hub)
     uint64_t guessed = cluster->moves.saving * cluster->moves.state_bytes;
     uint64_t writing = ph_in_transit_writing(&hub->child_host.in_transit);
     uint64_t expected = cluster->moves.bytes + (guessed > writing ? guessed : writing);
-    if (!cluster->moves.saving && !cluster->moves.bytes)
+    if (!cluster->moves.saving && cluster->moves.bytes < PH_IN_TRANSIT_MAX)
         return true;
     return cluster->moves.saving < allowed &&
            expected + cluster->moves.state_bytes <= PH_IN_TRANSIT_MAX;
@@ -266,9 +267,7 @@ struct ph_transfer *ph_moves_next_ready(const struct ph_hub *hub)
     if (ready->next == ready)
         return NULL;
     struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
-    bool may = ph_moves_may_save(hub) || (move->crowded && may_retry(hub)) ||
-               !ph_move_may_be_large(ph_entry_child(move->entry));
-    return may ? move : NULL;
+    return ph_moves_may_save(hub) || (move->crowded && may_retry(hub)) ? move : NULL;
 }
 
 void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
@@ -286,6 +285,7 @@ void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
         bytes > cluster->moves.state_bytes ? bytes : (cluster->moves.state_bytes * 7 + bytes) / 8;
 }
 
+/* It takes half of the room at most, so that one slow process does not stop all other moves. */
 void ph_move_has_size(struct ph_hub *hub, const struct ph_child *child, uint64_t bytes)
 {
     struct ph_transfer *move = ph_child_entry(child) ? ph_entry_move(ph_child_entry(child)) : NULL;
@@ -293,7 +293,7 @@ void ph_move_has_size(struct ph_hub *hub, const struct ph_child *child, uint64_t
         return;
     move->bytes = bytes;
     ph_move_note_saved(hub, move);
-    ph_move_reserve(hub, move, bytes);
+    ph_move_reserve(hub, move, bytes < PH_IN_TRANSIT_MAX / 2 ? bytes : PH_IN_TRANSIT_MAX / 2);
 }
 
 bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)

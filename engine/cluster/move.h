@@ -80,6 +80,7 @@ struct ph_transfer {
     struct ph_precopy *copy;     /* copy of a large state, or NULL */
     uint16_t member;             /* slot of the other side */
     uint8_t stalls;              /* of this node, that the child was given more time for */
+    bool unused;                 /* the target has refused the state, and has never run with it */
     uint32_t losses;             /* its `losses` when the move began, see ph_move_is_lost */
     uint32_t asked_session;      /* session of the last request; 0: none */
     uint32_t sent_session;       /* session in which the state was sent */
@@ -107,8 +108,7 @@ struct ph_transfer {
     bool too_large;         /* it does not fit a frame */
     bool ready;             /* prepared, waits in cluster->moves.ready */
     bool crowded;           /* a worker had no room for its state, see in_transit.h */
-    bool counted;           /* counted in moves.saving */
-    bool again;             /* counted in the target's `retries` */
+    bool counted, again;    /* counted in moves.saving; in the target's `retries` */
     bool confirmed;         /* the target has confirmed that the child ran there */
     bool arrived;           /* the target has the child; its placement is still to come */
     bool seen;              /* source: the target has sent a row that is newer than the move */

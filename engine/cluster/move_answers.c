@@ -38,14 +38,16 @@ static bool knows_rival(const struct ph_hub *hub, const struct ph_transfer *move
 /*
  * The target does not run the child: its answer to a TAKE or PATCH, or to the CANCEL of one.
  *
- *   PH_EEXISTS, and that one wins   merge the state into it
+ *   PH_EEXISTS, and its one wins    merge the state into that
  *   PH_EEXISTS, its age is unknown  ask again after a heartbeat
  *   else, child not wanted          nothing is left to do
  *   else, child wanted              it continues here, see settle_sent in moves.c
  */
 static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move, int code, const char *why)
 {
-    bool wins = code == PH_EEXISTS && ph_merge_would_win(hub, move);
+    bool unused = code != PH_EGONE && !was_with_earlier_generation(hub, move);
+    bool wins = code == PH_EEXISTS && unused && ph_merge_would_win(hub, move);
+    move->arrived = false; /* as hot.confirm=false had assumed */
     if (wins && !knows_rival(hub, move) && !move->refused) {
         ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->cluster->heartbeat_ms);
         return;
@@ -53,7 +55,7 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move, int cod
     move->entry->left_not |= move->left && code != PH_ECANCELED; /* that was only late */
     if (move->left)
         move->entry->may_stay = !hub->stopping;
-    if (code == PH_EGONE || was_with_earlier_generation(hub, move))
+    if (!unused)
         ph_mail_lose_unread(hub, &move->unread); /* the target may have handled them */
     if (!ph_entry_spec_rcu(move->entry)) {
         ph_move_discard(hub, move, why);
@@ -68,6 +70,7 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move, int cod
         if (!move->refused)
             cds_list_add_tail(&move->queued, &hub->cluster->moves.refused);
         move->refused = true;
+        move->unused = unused;
     }
 }
 

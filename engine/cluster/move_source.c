@@ -258,11 +258,11 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
     ph_move_time_prepared(move, true);
     if (cancel_if_pointless(hub, move))
         return;
-    move->ready = true;
-    if (ph_moves_may_save(hub) || ph_move_may_be_large(ph_entry_child(move->entry)))
+    move->ready = ph_move_may_be_large(ph_entry_child(move->entry));
+    if (move->ready)
         cds_list_add_tail(&move->queued, &hub->cluster->moves.ready);
-    else /* it needs no room, so it passes those that wait for some */
-        cds_list_add(&move->queued, &hub->cluster->moves.ready);
+    else
+        hold_still(hub, move);
 }
 
 void ph_moves_work_ready(struct ph_hub *hub)

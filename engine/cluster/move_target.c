@@ -140,9 +140,9 @@ static bool is_replaced(const struct ph_entry *entry, const struct offer *offer)
            !ph_entry_spec_rcu(entry)->configured;
 }
 
-/* The reason to refuse the offer, or 0. The order matters where several apply: the source merges
- * its state for PH_EEXISTS, tries again later for PH_EREFUSED, and moves the child elsewhere for
- * PH_EFAILED. */
+/* The reason to refuse the offer, or 0. The order matters where several apply: the two instances
+ * are merged for PH_EEXISTS; the source tries again later for PH_EREFUSED, and moves the child
+ * elsewhere for PH_EFAILED. */
 static int refusal(struct ph_hub *hub, struct ph_member *member, const struct offer *offer,
                    const struct ph_entry *entry, const char **why)
 {
@@ -228,13 +228,18 @@ static uint64_t standby_ms(const struct ph_hub *hub, const struct ph_transfer *m
     return ph_move_time_to_prepare_ms(hub, move->entry, 0) + hub->options.migrate_timeout_ms;
 }
 
-/* Is the child being saved, or may it wait for its turn behind others that keep arriving? */
-static bool may_yet_come(const struct ph_hub *hub, const struct ph_transfer *move)
+bool ph_move_source_saves(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     const struct ph_placement *at =
         ph_directory_placement(hub->directory, move->entry, move->member);
+    return at && ph_placement_state(at) == PH_STATE_MOVING;
+}
+
+/* Is the child being saved, or may it wait for its turn behind others that keep arriving? */
+static bool may_yet_come(const struct ph_hub *hub, const struct ph_transfer *move)
+{
     const struct ph_flow *others = &hub->cluster->members[move->member]->received;
-    return (at && ph_placement_state(at) == PH_STATE_MOVING) ||
+    return ph_move_source_saves(hub, move) ||
            (others->moves && hub->now_ms < ph_deadline(others->last_ms, standby_ms(hub, move)));
 }
 

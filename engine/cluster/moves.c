@@ -7,7 +7,7 @@
  * lost nodes have expired, because until then another node may run the child unnoticed
  * (settle_sent):
  *
- *   another node runs a younger one    it continues here, and wins: see ph_merge_would_win
+ *   it was refused unused, and wins    it continues here beside its rival: ph_merge_would_win
  *   another node runs the child        the state becomes a conflict on this node
  *   it moves between two others        nothing yet: the row of its new node is waited for
  *   nobody runs it, and it is wanted   the child continues here with its state
@@ -231,6 +231,15 @@ static bool lacks_title(struct ph_hub *hub, const struct ph_transfer *move)
            ph_titles_forbid(hub, move->entry);
 }
 
+/* A state that would win may have run on the target, and be outdated: only that node knows. It may
+ * have stalled together with this one, and be back soon. The child runs elsewhere meanwhile. */
+static bool awaits_target(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return !move->refused && !cluster->members[move->member]->gone && hub->woke_ms &&
+           hub->now_ms < hub->woke_ms + 2 * cluster->dead_after_ms && ph_merge_would_win(hub, move);
+}
+
 static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -241,8 +250,10 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
         ask_again(hub, move);
         return;
     }
-    bool elsewhere = is_elsewhere(cluster, move) && !ph_merge_would_win(hub, move);
-    if (!elsewhere && (ph_cluster_is_on_its_way(hub, move->entry) || lacks_title(hub, move))) {
+    bool elsewhere =
+        is_elsewhere(cluster, move) && !(move->unused && ph_merge_would_win(hub, move));
+    if (elsewhere ? awaits_target(hub, move)
+                  : ph_cluster_is_on_its_way(hub, move->entry) || lacks_title(hub, move)) {
         cluster->moves.review_later = true;
         return;
     }
@@ -272,11 +283,12 @@ static bool settle_lost(struct ph_hub *hub, struct ph_transfer *move)
 }
 
 /* The CANCEL for a standby instance may have been lost with a session. A source that still wants
- * the move hears that the instance has ended, and begins again. */
+ * the move is told, and begins again. That would be too late for a child that is being saved. */
 static bool is_forgotten_standby(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     uint32_t session = ph_member_session(hub->cluster->members[move->member]);
-    return ph_move_is_standby(move->entry) && session && move->asked_session != session;
+    return ph_move_is_standby(move->entry) && session && move->asked_session != session &&
+           !ph_move_source_saves(hub, move);
 }
 
 /* Returns whether the move has changed. */

@@ -22,6 +22,8 @@ void ph_moves_lost(struct ph_hub *, uint16_t member); /* the member has left the
 /* Looks at all moves again, in slices. Needed when a session begins, because requests of the
  * previous one may have been lost. */
 void ph_moves_review(struct ph_hub *);
+/* On the target: does the source show the child as paused for its move? */
+bool ph_move_source_saves(const struct ph_hub *, const struct ph_transfer *);
 /* The target stops a standby instance that the source may still count on, and tells it so. */
 void ph_move_give_up_standby(struct ph_hub *, struct ph_transfer *);
 void ph_moves_tick(struct ph_cluster *); /* at least with each heartbeat */

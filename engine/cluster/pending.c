@@ -503,7 +503,7 @@ static const char *parting_words(const struct ph_hub *hub, const struct ph_pendi
 {
     enum ph_event_type verb = pending->job->verb;
     bool in_vain = hub->cluster->abandoned && pending->verb == PH_EVENT_START;
-    if ((acts_on_outcomes(pending->job) && !in_vain) || is_early_stop(pending))
+    if ((acts_on_outcomes(pending->job) && !in_vain) || is_early_stop(pending) || pending->cut_off)
         return NULL;
     return verb == PH_EVENT_START     ? "the hub is ending on this node; the start goes on"
            : verb == PH_EVENT_STOP    ? "the hub is ending on this node; the stop goes on"

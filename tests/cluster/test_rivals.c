@@ -456,8 +456,7 @@ static void renewed_epoch_answers_no_start(void **state)
 }
 
 /* n1 has sent the state to n2, which dies without an answer. The other side of a partition has
- * taken the child over and restarted it, so that it wins. Its move from n3 to n4 ends just then.
- * The rows of n4 reach n1 late. */
+ * taken the child over, and its move from n3 to n4 ends just then. The rows of n4 reach n1 late. */
 static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
 {
     (void)state;
@@ -470,7 +469,6 @@ static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
     fc_split(c, 0x03);
     fc_run(c, 7000);
     assert_int_equal(fc_wait(c, fc_pin(c, 2, id, "n3"), 1000), 0);
-    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 2), id), 1000), 0);
     c->pipes[2][3].stream_ms = 3300;
     fc_pin(c, 2, id, "n4");
     fc_run(c, 100);
@@ -526,24 +524,66 @@ static void elder_goes_on_after_a_stall_amid_its_move(void **state)
     assert_true(on_target > 0);
 }
 
-/* n1 cannot know whether its target has the state, which is in doubt until that node is lost. By
- * then n1 has met the other side of a partition, which has begun the child anew. */
-static void elder_goes_on_after_the_loss_of_its_target(void **state)
+/* The target runs the child, but n1 stands still for 6 s before it hears of that. */
+static void stall_before_the_answer(struct fake_cluster *c, char id[16])
+{
+    fc_start_one(c, id);
+    fc_send(c, 0, id, "work");
+    c->pipes[1][0].stream_ms = 60000;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, id), 1);
+    c->nodes[0]->paused_ms = c->now_ms + 6000;
+}
+
+static void wake_source(struct fake_cluster *c)
+{
+    c->pipes[1][0].stream_ms = 0;
+    if (c->nodes[1])
+        fc_break(c, 0, 1);
+    fc_run(c, 20000);
+    fc_settle(c);
+}
+
+/* The child has lived on with that state, and has then begun anew: by a crash on a third node, or
+ * by the death of the target. */
+static void state_that_may_have_run_does_not_return(void **state)
+{
+    (void)state;
+    for (unsigned dies = 0; dies < 2; dies++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(3, "");
+        stall_before_the_answer(c, id);
+        fc_run(c, 4000);
+        if (dies) {
+            fc_kill(c, 1, false);
+        } else {
+            assert_int_equal(fc_wait(c, fc_pin(c, 1, id, "n3"), 1000), 0);
+            fc_crash(c, 2, id);
+        }
+        fc_run(c, 1000);
+        wake_source(c);
+        assert_memory_equal(fc_state(c, id), "born n3", strlen("born n3"));
+        fc_destroy(c);
+    }
+}
+
+/* Both stand still, and n3 takes over. The target is back later than the source, and says that the
+ * state never came. */
+static void elder_waits_for_a_target_that_stalled_too(void **state)
 {
     struct fake_cluster *c = *state;
     char id[16];
     fc_start_one(c, id);
     fc_send(c, 0, id, "work");
-    c->pipes[0][1].stream_ms = 60000;
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
     fc_pin(c, 0, id, "n2");
     fc_run(c, 100);
-    fc_split(c, 0x03);
-    fc_run(c, 7000);
+    c->nodes[0]->paused_ms = c->now_ms + 6000;
+    c->nodes[1]->paused_ms = c->now_ms + 10500;
+    fc_run(c, 5000);
     assert_int_equal(fc_where(c, id), 2);
-    fc_heal(c);
-    fc_run(c, 3000);
-    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 1);
-    fc_kill(c, 1, false);
+    fc_run(c, 20000);
     fc_settle(c);
     assert_memory_equal(fc_state(c, id), "born n1", strlen("born n1"));
 }
@@ -574,7 +614,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RIVALS_TEST(elder_goes_on),
         cmocka_unit_test(elder_goes_on_after_a_stall_amid_its_move),
-        RIVALS_TEST(elder_goes_on_after_the_loss_of_its_target),
+        cmocka_unit_test(state_that_may_have_run_does_not_return),
+        RIVALS_TEST(elder_waits_for_a_target_that_stalled_too),
         cmocka_unit_test(moving_elder_yields_to_a_restart),
         RIVALS_TEST(age_goes_with_a_move),
         RIVALS_TEST(outdated_row_ends_no_instance),

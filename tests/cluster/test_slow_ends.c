@@ -97,6 +97,31 @@ static void large_states_wait_for_room(void **state)
     fc_destroy(c);
 }
 
+/* However large its state is. */
+static void one_slow_process_holds_up_no_other(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", "big c-[1..200]");
+    begin_moving(c, "big");
+    assert_int_equal(give_states(c, 100 * MIB), 1);
+    c->nodes[SOURCE]->busy = false;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "c-[1..200]", "n2"), 1000), 0);
+    fc_destroy(c);
+}
+
+/* The child cannot go on where it is, so a new standby instance would come too late. */
+static void standby_outlasts_a_session_while_the_child_ends(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("migration=hot", "one");
+    begin_moving(c, "one");
+    assert_int_equal(give_states(c, 10), 1);
+    fc_break(c, SOURCE, TARGET);
+    fc_run(c, 1000);
+    assert_int_equal(phase_of(c, TARGET, "one"), PH_MOVE_STANDBY);
+    fc_destroy(c);
+}
+
 /* The child may take its whole shutdown= to end. */
 static void standby_waits_for_a_child_that_ends(void **state)
 {
@@ -166,6 +191,8 @@ int main(void)
         cmocka_unit_test(small_states_end_together),
         cmocka_unit_test(large_states_wait_for_room),
         cmocka_unit_test(plain_process_passes_those_that_wait),
+        cmocka_unit_test(one_slow_process_holds_up_no_other),
+        cmocka_unit_test(standby_outlasts_a_session_while_the_child_ends),
         cmocka_unit_test(standby_waits_for_a_child_that_ends),
         cmocka_unit_test(standby_waits_for_its_turn),
         cmocka_unit_test(source_hears_at_once_that_a_standby_gives_up),
