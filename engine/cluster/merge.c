@@ -484,7 +484,7 @@ bool ph_merge_not_saved(struct ph_hub *hub, struct ph_child *child, const char *
 
 bool ph_merge_would_win(const struct ph_hub *hub, const struct ph_transfer *move)
 {
-    return move->state.text.length && !move->idle && move->fences == hub->cluster->fences &&
+    return move->bytes && !move->idle && move->fences == hub->cluster->fences &&
            ph_entry_spec_rcu(move->entry) && !is_unused(ph_entry_child(move->entry)) &&
            ph_rivals_would_win(hub, move->entry);
 }

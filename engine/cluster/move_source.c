@@ -540,11 +540,14 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         cancel_standby(hub, move);
         ph_move_bring_back(hub, move, why);
     } else {
+        /* In another session than the standby's, the target may have started the child itself. */
+        bool trusts = move->hot && !hub->options.hot_confirm &&
+                      move->asked_session == ph_member_session(cluster->members[move->member]);
         request(hub, move, PH_MOVE_TAKE, hashes);
         move->grace = ph_parting_prepare(hub, child);
         move->sent_session = ph_member_session(cluster->members[move->member]);
         move->sent_generation = cluster->members[move->member]->info.generation;
-        if (move->hot && !hub->options.hot_confirm) { /* the answer does not matter */
+        if (trusts) { /* the answer does not matter */
             move->arrived = true;
             ph_move_look(hub, ph_child_entry(child));
         }
