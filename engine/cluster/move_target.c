@@ -396,14 +396,6 @@ static bool accept_state(struct ph_hub *hub, struct ph_member *member, const str
     return false;
 }
 
-/* A state may have lain unread while this node stood still, and its source may have resumed the
- * child since. That instance is further on, so it has to stay the elder. */
-static void allow_for_stall(const struct ph_hub *hub, struct ph_claim *claim)
-{
-    if (claim->born && hub->woke_ms && hub->now_ms < hub->woke_ms + hub->cluster->dead_after_ms)
-        claim->born++;
-}
-
 static void take(struct ph_hub *hub, struct ph_member *member, struct offer *offer,
                  struct ph_entry *entry)
 {
@@ -414,7 +406,6 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
                                    ? ph_entry_move(entry)
                                    : add_move(hub, member, offer, entry, PH_MOVE_STARTING);
     bool standby = move->phase == PH_MOVE_STANDBY;
-    allow_for_stall(hub, &offer->claim);
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
     move->phase = PH_MOVE_STARTING;
     move->place = offer->place;

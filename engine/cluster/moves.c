@@ -236,8 +236,10 @@ static bool lacks_title(struct ph_hub *hub, const struct ph_transfer *move)
 static bool awaits_target(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return !move->refused && !cluster->members[move->member]->gone && hub->woke_ms &&
-           hub->now_ms < hub->woke_ms + 2 * cluster->dead_after_ms && ph_merge_would_win(hub, move);
+    const struct ph_member *target = cluster->members[move->member];
+    return !move->refused && !target->gone && hub->woke_ms > move->began_ms &&
+           hub->now_ms < target->dropped_ms + 2 * cluster->dead_after_ms &&
+           ph_merge_would_win(hub, move);
 }
 
 static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)

@@ -588,23 +588,19 @@ static void elder_waits_for_a_target_that_stalled_too(void **state)
     assert_memory_equal(fc_state(c, id), "born n1", strlen("born n1"));
 }
 
-/* The target reads the state only after its stall, and so has the higher epoch. */
-static void resumed_child_stays_against_a_late_arrival(void **state)
+/* The target is dead and says nothing, and n1 goes on stalling for moments. */
+static void wait_for_a_silent_target_ends(void **state)
 {
-    (void)state;
+    struct fake_cluster *c = *state;
     char id[16];
-    struct fake_cluster *c = fc_create_settled(2, "");
-    fc_start_one(c, id);
-    c->nodes[1]->paused_ms = c->now_ms + 5000;
-    fc_hub(c, 1)->hub.woke_ms = c->nodes[1]->paused_ms; /* a host notes that before any frame */
-    fc_pin(c, 0, id, "n2");
-    fc_run(c, 4900);
-    assert_string_equal(fc_state(c, id), "born n1 n1");
-    fc_run(c, 10000);
-    fc_settle(c);
-    assert_int_equal(c->nodes[1]->starts, 2);
-    assert_string_equal(fc_state(c, id), "born n1 n1 n2");
-    fc_destroy(c);
+    stall_before_the_answer(c, id);
+    fc_kill(c, 1, true);
+    for (unsigned second = 0; second < 20; second++) {
+        fc_run(c, 1000);
+        fc_hub(c, 0)->hub.woke_ms = c->now_ms;
+    }
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 0);
+    assert_memory_equal(fc_state(c, id), "born n3", strlen("born n3"));
 }
 
 /* The child is saved only after a stall of n1, in which the target has taken it over. */
@@ -657,7 +653,7 @@ int main(void)
         cmocka_unit_test(elder_goes_on_after_a_stall_amid_its_move),
         cmocka_unit_test(state_that_may_have_run_does_not_return),
         RIVALS_TEST(elder_waits_for_a_target_that_stalled_too),
-        cmocka_unit_test(resumed_child_stays_against_a_late_arrival),
+        RIVALS_TEST(wait_for_a_silent_target_ends),
         cmocka_unit_test(takeover_by_the_target_confirms_no_move),
         cmocka_unit_test(moving_elder_yields_to_a_restart),
         RIVALS_TEST(age_goes_with_a_move),
