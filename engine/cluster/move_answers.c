@@ -38,8 +38,8 @@ static bool knows_rival(const struct ph_hub *hub, const struct ph_transfer *move
 /*
  * The target does not run the child: its answer to a TAKE or PATCH, or to the CANCEL of one.
  *
- *   PH_EEXISTS, and its one wins    merge the state into that
- *   PH_EEXISTS, its age is unknown  ask again after a heartbeat
+ *   PH_EEXISTS, the rival wins      merge the state into the rival
+ *   PH_EEXISTS, its row is missing  ask again after a heartbeat
  *   else, child not wanted          nothing is left to do
  *   else, child wanted              it continues here, see settle_sent in moves.c
  */
