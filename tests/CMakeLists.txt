@@ -454,6 +454,10 @@ ph_test(unit bench ph_bench)
 target_compile_definitions(test_unit_bench PRIVATE
   PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
 add_dependencies(test_unit_bench prochub prochub-keeper)
+ph_test(unit traffic ph_bench)
+target_compile_definitions(test_unit_traffic PRIVATE
+  PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
+add_dependencies(test_unit_traffic prochub-keeper)
 
 if(NOT PH_SANITIZE STREQUAL "thread")
   ph_e2e(bench)

@@ -435,7 +435,7 @@ static void keep(struct ph_hub *hub, struct ph_merge *merge, uint64_t hold_ms)
 
 /* An instance that has handled no message has changed nothing, so there is no state to merge. That
  * only holds if it did not begin with the state of an earlier one. */
-static bool is_unused(const struct ph_child *child)
+static bool has_done_nothing(const struct ph_child *child)
 {
     struct ph_child_info info;
     ph_child_inspect_rcu(child, &info);
@@ -449,7 +449,7 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
     ph_child_inspect_rcu(child, &info);
     merge->figures.updates = info.handled;
     merge->state.text = ph_text_take(state);
-    if (is_unused(child))
+    if (has_done_nothing(child))
         complete(hub, merge, "it gave way, and had handled nothing");
     else if (merge->state.text.length)
         keep(hub, merge, 0);
@@ -485,7 +485,7 @@ bool ph_merge_not_saved(struct ph_hub *hub, struct ph_child *child, const char *
 bool ph_merge_would_win(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     return move->bytes && !move->idle && move->fences == hub->cluster->fences &&
-           ph_entry_spec_rcu(move->entry) && !is_unused(ph_entry_child(move->entry)) &&
+           ph_entry_spec_rcu(move->entry) && !has_done_nothing(ph_entry_child(move->entry)) &&
            ph_rivals_would_win(hub, move->entry);
 }
 

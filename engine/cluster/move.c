@@ -236,8 +236,7 @@ bool ph_move_may_be_large(const struct ph_child *child)
 
 /* The sizes of states are unknown until they are saved, so the limit uses an estimate: the number
  * of current saves times the size of recent states. The number of concurrent saves grows with the
- * number of sizes seen. One child may be saved whenever there is any room, whatever the estimate.
- */
+ * number of sizes seen. One child may be saved in any room, whatever the estimate. */
 bool ph_moves_may_save(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;

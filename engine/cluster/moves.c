@@ -7,7 +7,7 @@
  * lost nodes have expired, because until then another node may run the child unnoticed
  * (settle_sent):
  *
- *   it was refused unused, and wins    it continues here beside its rival: ph_merge_would_win
+ *   it never ran there, and would win  it continues here beside its rival: ph_merge_would_win
  *   another node runs the child        the state becomes a conflict on this node
  *   it moves between two others        nothing yet: the row of its new node is waited for
  *   nobody runs it, and it is wanted   the child continues here with its state
@@ -219,6 +219,7 @@ static void leave_behind(struct ph_hub *hub, struct ph_transfer *move)
     static const char why[] = "others took it over";
     struct ph_child_info info;
     ph_child_inspect_rcu(ph_entry_child(move->entry), &info);
+    /* A full store drops first what has had no updates. */
     const struct ph_figures figures = {.ran_ms = move->ran_ms, .updates = info.handled};
     ph_conflict_keep(hub, move->entry, &move->state.text, &figures, why);
     ph_move_discard(hub, move, why);

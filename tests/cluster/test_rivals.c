@@ -603,26 +603,66 @@ static void wait_for_a_silent_target_ends(void **state)
     assert_memory_equal(fc_state(c, id), "born n3", strlen("born n3"));
 }
 
-/* The child is saved only after a stall of n1, in which the target has taken it over. */
-static void takeover_by_the_target_confirms_no_move(void **state)
+/* A child of n1 with that spec is saved for a hot move only after a stall, in which the target has
+ * taken it over. */
+static struct fake_cluster *save_after_a_stall(const char *options, const char *spec)
 {
-    (void)state;
-    char id[16];
-    struct fake_cluster *c =
-        fc_create_settled(2, "migration=hot hot.confirm=false hot.state_timeout=1m");
-    fc_start_one(c, id);
+    struct fake_cluster *c = fc_create_settled(2, options);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c", spec), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c", "n1"), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", false), 1000), 0);
+    fc_settle(c);
     c->nodes[0]->busy = true;
-    fc_pin(c, 0, id, "n2");
+    fc_pin_mode(c, 0, "c", "n2", PH_MOVE_HOT);
     fc_run(c, 100);
     c->nodes[0]->paused_ms = c->now_ms + 5000;
     fc_run(c, 6000);
-    assert_int_equal(fc_where(c, id), FC_DOUBLED);
+    assert_int_equal(fc_where(c, "c"), FC_DOUBLED);
     c->nodes[0]->busy = false;
-    ph_child_order(fake_child(fc_hub(c, 0), id), (struct ph_order){.type = PH_ORDER_SAVE});
+    ph_child_order(fake_child(fc_hub(c, 0), "c"), (struct ph_order){.type = PH_ORDER_SAVE});
     fc_run(c, 10000);
     fc_settle(c);
-    assert_string_equal(fc_state(c, id), "born n1 n1 n2");
+    return c;
+}
+
+/* The source does not wait for an answer, and sees the target run the child. */
+static void takeover_by_the_target_confirms_no_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = save_after_a_stall("hot.confirm=false hot.state_timeout=1m", "");
+    assert_string_equal(fc_state(c, "c"), "born n1 n1 n2");
     fc_destroy(c);
+}
+
+/* Its state would not be handed over, or it is a module that has handled nothing. */
+static void elder_with_nothing_to_bring_disturbs_no_takeover(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{"hot.handover=false hot.state_timeout=1m", ""},
+                                           {"hot.state_timeout=1m", "args=module"}};
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        struct fake_cluster *c = save_after_a_stall(cases[i][0], cases[i][1]);
+        assert_int_equal(c->nodes[0]->starts, 1);
+        assert_string_equal(fc_state(c, "c"), "born n2");
+        fc_destroy(c);
+    }
+}
+
+/* No child is active twice there, whatever its age. */
+static void elder_does_not_resume_under_a_majority(void **state)
+{
+    (void)state;
+    for (unsigned target = 1; target <= 2; target++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+        (void)stall_amid_move(c, id, target);
+        fc_run(c, 10000);
+        fc_settle(c);
+        assert_int_equal(c->nodes[0]->starts, 1);
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
 }
 
 /* An elder that would lose does not start again. Its state is kept with its run time. */
@@ -655,6 +695,8 @@ int main(void)
         RIVALS_TEST(elder_waits_for_a_target_that_stalled_too),
         RIVALS_TEST(wait_for_a_silent_target_ends),
         cmocka_unit_test(takeover_by_the_target_confirms_no_move),
+        cmocka_unit_test(elder_with_nothing_to_bring_disturbs_no_takeover),
+        cmocka_unit_test(elder_does_not_resume_under_a_majority),
         cmocka_unit_test(moving_elder_yields_to_a_restart),
         RIVALS_TEST(age_goes_with_a_move),
         RIVALS_TEST(outdated_row_ends_no_instance),
