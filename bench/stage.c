@@ -72,7 +72,9 @@ void ph_stage_start(struct ph_stage *stage, struct ph_ids *ids, struct ph_spec *
 void ph_stage_start_all(struct ph_stage *stage, uint64_t count, const char *const *keys)
 {
     struct ph_ids ids = ph_stage_ids(stage->setup, count);
-    ph_stage_start(stage, &ids, ph_stage_spec(stage->setup, keys, NULL));
+    struct ph_spec *spec = ph_stage_spec(stage->setup, keys, NULL);
+    ph_stage_start(stage, &ids, spec);
+    ph_spec_put(spec);
 }
 
 void ph_stage_start_each(struct ph_stage *stage, uint64_t count, const char *const *keys)
