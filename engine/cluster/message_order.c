@@ -181,9 +181,8 @@ static struct ph_sequence *find_sequence(struct ph_mail *mail, uint64_t origin)
     return NULL;
 }
 
-/* Begins a receive sequence. If the child was started anew here, earlier messages may have been
- * handled by another instance, may be lost, or on another way. They are not waited for, but are
- * handled if they arrive. */
+/* Begins a receive sequence. Messages before the expected one are not waited for, but are handled
+ * if they arrive. */
 static struct ph_sequence *add_sequence(struct ph_hub *hub, struct ph_mail *mail, uint64_t origin,
                                         uint64_t stream, uint64_t expected)
 {
@@ -193,8 +192,8 @@ static struct ph_sequence *add_sequence(struct ph_hub *hub, struct ph_mail *mail
         .origin = origin,
         .stream = stream,
         .expected = expected,
-        .skipped = mail->anew && expected > 1,
-        .skipped_to = mail->anew ? expected : 0,
+        .skipped = expected > 1,
+        .skipped_to = expected > 1 ? expected : 0,
         .begun_ms = hub->now_ms,
         .used_ms = hub->now_ms,
     };
@@ -325,16 +324,25 @@ static void keep_early(struct ph_hub *hub, struct ph_mail *mail, struct ph_seque
         sequence->since_ms = hub->now_ms;
 }
 
+/* May the messages before that one never come? They may have been handled by another instance if
+ * the child was started anew here. This node's own ones were handled or given up if its send
+ * sequence has ended. */
+static bool may_begin_midway(const struct ph_hub *hub, const struct ph_mail *mail,
+                             const struct ph_routed_message *message)
+{
+    return mail->anew || (!mail->stream && message->origin == own_origin(hub->cluster));
+}
+
 /* The first message from its sender has arrived. If the child moved here and no other instance was
  * seen, the child's receive sequences cover all that was handled. So the messages of the previous
  * sequence are still in transit, and are waited for. */
 static struct ph_sequence *begin_sequence(struct ph_hub *hub, struct ph_mail *mail,
                                           const struct ph_routed_message *message)
 {
-    if (mail->anew || !mail->entry->sole || !message->after)
-        return add_sequence(hub, mail, message->origin, message->stream,
-                            mail->anew ? message->number : 1);
-    return add_sequence(hub, mail, message->origin, message->after, 1);
+    if (may_begin_midway(hub, mail, message))
+        return add_sequence(hub, mail, message->origin, message->stream, message->number);
+    bool follows = mail->entry->sole && message->after;
+    return add_sequence(hub, mail, message->origin, follows ? message->after : message->stream, 1);
 }
 
 static bool is_used(const struct ph_hub *hub, const struct ph_sequence *sequence)

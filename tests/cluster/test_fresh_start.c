@@ -76,6 +76,31 @@ static void child_that_is_started_again_and_moved_hears_at_once(void **state)
     }
 }
 
+/* A message is on a slow way while its child is started again and moves to the sender. The hub does
+ * not settle as long as it waits there for the one before it. */
+static void own_late_message_is_heard_when_it_comes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    char id[16];
+    fc_start_one(c, id);
+    assert_heard_at_once(c, id, "before");
+    c->pipes[SENDER][0].stream_ms = 2000;
+    fc_send(c, SENDER, id, "late");
+    start_again_unseen(c, id);
+    fc_run(c, 300);
+    fc_pin(c, 0, id, "n2");
+    fc_run_until_at(c, id, 1);
+    fc_pin(c, 1, id, "n3");
+    fc_run_until_at(c, id, SENDER);
+    assert_heard_at_once(c, id, "after");
+    assert_int_equal(fc_heard(c, id, "late"), 0);
+    c->pipes[SENDER][0].stream_ms = 0;
+    fc_run(c, 2500);
+    assert_int_equal(fc_heard(c, id, "late"), 1);
+    fc_destroy(c);
+}
+
 /* The sender's last message has waited for the first instance. */
 static void child_that_had_to_wait_hears_at_once_on_a_new_hub(void **state)
 {
@@ -254,6 +279,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_of_a_restarted_node_hears_at_once),
         cmocka_unit_test(child_that_is_started_again_and_moved_hears_at_once),
+        cmocka_unit_test(own_late_message_is_heard_when_it_comes),
         cmocka_unit_test(child_that_had_to_wait_hears_at_once_on_a_new_hub),
         cmocka_unit_test(child_that_waits_on_a_restarted_node_hears_when_it_runs),
         cmocka_unit_test(restart_before_a_move_keeps_the_order),
