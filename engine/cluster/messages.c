@@ -124,7 +124,7 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
 static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);
-    return ph_child_state(child) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) && !hub->fenced &&
+    return ph_child_state(child) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) &&
            !hub->cluster->abandoned && !ph_super_outlives_kill(child);
 }
 

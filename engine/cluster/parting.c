@@ -54,7 +54,7 @@ bool ph_parting_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_child
     bool moved = ph_child_state(child) == PH_STATE_MOVING;
     if (atomic_load_explicit(&child->route, memory_order_relaxed) & PH_ROUTE_DRAINED)
         return false;
-    if (!ph_entry_spec_rcu(entry) || hub->fenced || (hub->cluster->abandoned && !moved)) {
+    if (!ph_entry_spec_rcu(entry) || (hub->cluster->abandoned && !moved)) {
         ph_mail_refuse_unread(hub, child);
         return false;
     }

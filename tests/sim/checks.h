@@ -60,8 +60,6 @@ void sim_check_options(struct sim *); /* they have changed, which is a reason to
 void sim_check_clog(const struct sim_node *, unsigned to, uint64_t until_us);
 /* The hub stops all it has, for that reason. */
 void sim_check_fence(const struct sim_hub *, const char *why);
-/* The same: what waits for children that start again later ends with them. */
-void sim_mail_fenced(struct sim_hub *);
 /* Every 100 ms of the world. */
 void sim_check_groups(struct sim *);
 /* A message is sent, handled by an instance; a call is answered. */

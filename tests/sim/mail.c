@@ -56,17 +56,6 @@ void sim_mail_lost_of(struct sim *sim, unsigned id)
     sim->oracle->lost_of[id]++;
 }
 
-void sim_mail_fenced(struct sim_hub *hub)
-{
-    for (unsigned id = 0; id < hub->node->sim->config.ids; id++) {
-        char name[16];
-        sim_id_name(id, name);
-        const struct ph_child *child = ph_registry_find_rcu(hub->hub.registry, name, strlen(name));
-        if (child && ph_child_state(child) == PH_STATE_BACKOFF)
-            sim_mail_lost_of(hub->node->sim, id);
-    }
-}
-
 /* ---- Sending ------------------------------------------------------------------------------- */
 
 /* The oldest row of the id that it has; UINT64_MAX: none. */
@@ -121,8 +110,6 @@ static bool all_at_one(const struct sim *sim, unsigned id)
         if (entry && ph_entry_child(entry) &&
             ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED)
             return false; /* that takes no messages */
-        if (entry && ph_entry_child(entry) && hub->hub.cluster->killing)
-            return false; /* the fence has yet to reach it, in a later slice */
     }
     return only ? instances == 1 && !only->stopping : sim->oracle->saved[id].waits;
 }
