@@ -151,7 +151,7 @@ void ph_cluster_on_prepared(struct ph_hub *hub, struct ph_event *event)
 
 /* The view event that may be queued would wait for the lock of the fence, so it is forgotten and
  * created again. */
-static void fence(struct ph_hub *hub, const char *why)
+static void fence(struct ph_hub *hub, const char *why, bool lacks_only_lease)
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_lock *lock = NULL;
@@ -163,6 +163,7 @@ static void fence(struct ph_hub *hub, const char *why)
     };
     hub->fenced = true;
     cluster->fences++;
+    ph_parting_fence(hub, lacks_only_lease);
     ph_hub_record(hub, "partitioned", "", 0, "%s: what runs here is stopped", why);
     uint8_t before = hub->gate.level;
     if (ph_gate_lock(&hub->gate, &request, hub->now_ms, &lock) == 0)
@@ -332,9 +333,10 @@ void ph_cluster_review_fence(struct ph_hub *hub)
         return;
     }
     if (why && !hub->fenced)
-        fence(hub, why);
+        fence(hub, why, has_quorum && held_ms <= hub->now_ms);
     else if (!why && hub->fenced && !cluster->killing)
         unfence(hub);
+    ph_parting_review(hub);
     tell_fence(hub);
     yield_in_time(hub);
     hub->was_whole |= hub->stepping && !hub->fenced && !cluster->journal.restoring;

@@ -74,7 +74,9 @@ static bool is_out_of_time(struct ph_hub *hub)
 bool ph_mail_has_ended(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool ended = !cluster->mail.parting.next && !cluster->mail.parting.present;
+    struct ph_parting *parting = &cluster->mail.parting;
+    ph_parting_give_up(parting);
+    bool ended = !parting->next && !parting->present && !parting->held;
     if (!ended)
         return false;
     if (!cluster->mail.flush_ms)

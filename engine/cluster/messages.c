@@ -125,7 +125,7 @@ static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry
 {
     const struct ph_child *child = ph_entry_child(entry);
     return ph_child_state(child) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) &&
-           !hub->cluster->abandoned && !ph_super_outlives_kill(child);
+           !ph_parting_refuses(hub) && !hub->cluster->abandoned && !ph_super_outlives_kill(child);
 }
 
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
@@ -206,6 +206,7 @@ void ph_mail_lost(struct ph_hub *hub, uint16_t member)
 {
     struct ph_cluster *cluster = hub->cluster;
     cluster->mail.lost_ms = hub->now_ms;
+    ph_parting_give_up(&cluster->mail.parting);
     if (cluster->mail.mails) /* missing messages may have been lost */
         look_again(hub, cluster->dead_after_ms);
     ph_calls_fail(hub, member, PH_ECONNECTION, "the child's node was lost before it answered");

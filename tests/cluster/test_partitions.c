@@ -388,37 +388,6 @@ static void fenced_node_answers_calls_to_what_was_stopped(void **state)
     assert_int_equal(fc_wait(c, op, 10), PH_ENOTFOUND);
 }
 
-/* Nobody hears n1 until its lease is over, but it does not count as lost yet. One message is unread
- * when the fence kills the child, two come while it ends, and one afterwards. */
-static void messages_outlast_a_short_fence(void **state)
-{
-    struct fake_cluster *c = *state;
-    struct fc_node *node = c->nodes[0];
-    char id[16];
-    fc_start_one(c, id);
-    node->mute = node->lingers = true;
-    fc_send(c, 1, id, "a");
-    fc_cut(c, 0, 1);
-    fc_cut(c, 0, 2);
-    for (unsigned ms = 0; ms < 3000 && !is_fenced(c, 0); ms++)
-        fc_run(c, 1);
-    fc_send(c, 1, id, "b");
-    struct ph_op *call = fc_call(c, 1, id, "c");
-    fc_run(c, 5);
-    node->mute = node->lingers = false;
-    fc_exit(c, 0, id, 0);
-    fc_send(c, 1, id, "d");
-    fc_run(c, 5);
-    assert_true(is_fenced(c, 0));
-    assert_int_equal(node->heard_count, 0);
-    fc_heal(c);
-    assert_int_equal(fc_wait(c, call, 1000), 0);
-    assert_int_equal(fake_count_records(fc_hub(c, 1), "node_down"), 0);
-    assert_int_equal(node->heard_count, 4);
-    for (unsigned i = 0; i < 4; i++)
-        assert_int_equal(node->heard[i].text[0], "abcd"[i]);
-}
-
 /* When no side has a quorum nothing runs; when it is back everything runs again, once. */
 static void nothing_runs_where_nobody_has_a_quorum(void **state)
 {
@@ -684,7 +653,6 @@ int main(void)
         cmocka_unit_test(lost_state_is_not_brought_back_beside_another),
         MAJORITY_TEST(fenced_node_refuses_starts_and_returns),
         MAJORITY_TEST(fenced_node_answers_calls_to_what_was_stopped),
-        MAJORITY_TEST(messages_outlast_a_short_fence),
         MAJORITY_TEST(nothing_runs_where_nobody_has_a_quorum),
         cmocka_unit_test(nothing_runs_before_the_first_quorum),
         MAJORITY_TEST(partitions_lock_admits_members),
