@@ -215,9 +215,7 @@ static void deadline_of_a_drain_ends_the_interval(void **state)
     (void)state;
     struct scene s;
     begin(&s, "consent.interval=30s");
-    struct ph_op *drain = fc_drain(s.c, 1, "n1", true);
-    struct fc_post *last = ph_container_of(s.c->nodes[1]->posts_last, struct fc_post, next);
-    last->event->place.deadline_ms = 1000;
+    struct ph_op *drain = fc_drain_within(s.c, 1, "n1", 1000);
     fc_run(s.c, 900);
     assert_int_equal(s.c->nodes[0]->asked, 1);
     assert_int_equal(fc_wait(s.c, drain, 500), 0);

@@ -99,9 +99,7 @@ static void refusal_of_the_child_keeps_no_long_interval(void **state)
 
 static struct ph_op *drain_at_once(struct fake_cluster *c)
 {
-    struct ph_op *drain = fc_drain(c, 0, "n1", true);
-    ph_container_of(c->nodes[0]->posts_last, struct fc_post, next)->event->place.deadline_ms = 1;
-    return drain;
+    return fc_drain_within(c, 0, "n1", 1);
 }
 
 /* The pause from a drain that was called off does not hold up the next one. */
@@ -198,10 +196,7 @@ static void urgent_move_is_cold_after_a_late_standby(void **state)
         fc_start_one(c, id);
         struct ph_op *op = way == ENDS     ? fc_begin_end(c, 0)
                            : way == LEAVES ? fc_leave(c, 0)
-                                           : fc_drain(c, 0, "n1", true);
-        if (way == OVERDUE)
-            ph_container_of(c->nodes[0]->posts_last, struct fc_post, next)
-                ->event->place.deadline_ms = 500;
+                                           : fc_drain_within(c, 0, "n1", way == OVERDUE ? 500 : 0);
         prepare_late(c);
         assert_int_equal(fc_wait(c, op, PH_MOVE_RETRY_MS + SOON_MS), 0);
         assert_int_equal(c->nodes[1]->prepares, way == DRAINED ? 2 : 1);

@@ -239,17 +239,6 @@ static void cancel_spares_a_move_that_was_asked_for(void **state)
     fc_destroy(c);
 }
 
-static struct ph_op *drain_within(struct fake_cluster *c, const char *node, uint64_t deadline_ms)
-{
-    struct ph_op *op;
-    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_DRAIN, &op);
-    snprintf(event->place.node, sizeof event->place.node, "%s", node);
-    event->place.on = true;
-    event->place.deadline_ms = deadline_ms;
-    fc_post_event(&c->nodes[0]->fake.hub, event);
-    return op;
-}
-
 /* Neither at the end of its node, where it would lose its state, nor at the deadline of a drain. */
 static void aborted_move_keeps_no_child_on_a_node_that_must_be_empty(void **state)
 {
@@ -257,7 +246,7 @@ static void aborted_move_keeps_no_child_on_a_node_that_must_be_empty(void **stat
     for (unsigned ends = 0; ends < 2; ends++) {
         char id[16];
         struct fake_cluster *c = begin_with_aborted_move(id);
-        struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : drain_within(c, "n1", 3000);
+        struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : fc_drain_within(c, 0, "n1", 3000);
         assert_int_equal(fc_wait(c, op, 2900), ends ? 0 : 1);
         if (!ends)
             op = fc_drain(c, 0, "n1", true); /* it keeps the deadline */
@@ -409,7 +398,7 @@ static void deadline_beyond_the_clock_forces_no_drain(void **state)
     char id[16];
     fc_start_one(c, id);
     c->nodes[0]->defers = true;
-    struct ph_op *op = drain_within(c, "n1", UINT64_MAX);
+    struct ph_op *op = fc_drain_within(c, 0, "n1", UINT64_MAX);
     assert_int_equal(fc_wait(c, op, 3000), 1);
     c->nodes[0]->defers = false;
     assert_int_equal(fc_wait(c, op, 2000), 0);

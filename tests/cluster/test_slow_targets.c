@@ -296,9 +296,7 @@ static void late_children_go_in_turn_after_a_deadline(void **state)
 {
     (void)state;
     struct fake_cluster *c = create(2, "", "a-[1..200]");
-    (void)fc_drain(c, SOURCE, "n1", true);
-    struct fc_post *last = ph_container_of(c->nodes[SOURCE]->posts_last, struct fc_post, next);
-    last->event->place.deadline_ms = 100;
+    (void)fc_drain_within(c, SOURCE, "n1", 100);
     fc_run(c, 300);
     assert_int_equal(desk(c, SOURCE)->out, 200);
     fc_run(c, 18000);

@@ -22,17 +22,6 @@ static struct fake_cluster *begin(unsigned nodes, const char *options, const cha
     return c;
 }
 
-static struct ph_op *drain_within(struct fake_cluster *c, unsigned asked, uint64_t deadline_ms)
-{
-    struct ph_op *op;
-    struct ph_event *event = fake_event(fc_hub(c, asked), PH_EVENT_DRAIN, &op);
-    snprintf(event->place.node, sizeof event->place.node, "n1");
-    event->place.on = true;
-    event->place.deadline_ms = deadline_ms;
-    fc_post_event(&fc_hub(c, asked)->hub, event);
-    return op;
-}
-
 static unsigned count_rows(struct fake_cluster *c, unsigned node)
 {
     struct ph_text rows = PH_TEXT_INIT;
@@ -89,7 +78,7 @@ static void second_drain_keeps_a_deadline_that_has_passed(void **state)
         struct fake_cluster *c = begin(3, "move.in_flight=1", "a-[1..60]");
         c->pipes[SOURCE][TARGET].late_ms = c->pipes[SOURCE][THIRD].late_ms = 100;
         assert_int_equal(fc_wait(c, fc_moves(c, TARGET, PH_MOVES_PAUSE), 1000), 0);
-        (void)drain_within(c, TARGET, 500);
+        (void)fc_drain_within(c, TARGET, "n1", 500);
         fc_run(c, 1000);
         struct ph_op *again = fc_drain(c, asked, "n1", true);
         assert_int_equal(fc_wait(c, again, 10000), 0);
@@ -173,7 +162,7 @@ static void deadline_of_a_drain_outlasts_a_short_fence(void **state)
     (void)state;
     struct fake_cluster *c = begin(3, "partition=majority", "a-[1..30]");
     assert_int_equal(fc_wait(c, fc_moves(c, THIRD, PH_MOVES_PAUSE), 1000), 0);
-    struct ph_op *drain = drain_within(c, THIRD, 10000);
+    struct ph_op *drain = fc_drain_within(c, THIRD, "n1", 10000);
     fc_run(c, 100);
     c->nodes[THIRD]->paused_ms = fc_hub(c, THIRD)->hub.now_ms + 4000;
     assert_int_equal(fc_wait(c, drain, 20000), 0);

@@ -89,14 +89,6 @@ static void crash_after_a_takeover_fails_the_start(void **state)
     }
 }
 
-static struct ph_op *drain_within(struct fake_cluster *c, uint64_t deadline_ms)
-{
-    struct ph_op *op = fc_drain(c, 1, "n1", true);
-    struct fc_post *last = ph_container_of(c->nodes[1]->posts_last, struct fc_post, next);
-    last->event->place.deadline_ms = deadline_ms;
-    return op;
-}
-
 /* What `forced` counts has moved. Without a state there is nothing to call back, so the drain ends
  * although the child is not ready on the target either. Its start waits on. */
 static void deadline_moves_a_child_that_is_ready_nowhere(void **state)
@@ -107,7 +99,7 @@ static void deadline_moves_a_child_that_is_ready_nowhere(void **state)
     struct ph_op *start = start_slowly(c, id);
     clear_state(c, id);
     c->nodes[1]->slow = true;
-    struct ph_op *drain = drain_within(c, 1000);
+    struct ph_op *drain = fc_drain_within(c, 1, "n1", 1000);
     assert_int_equal(fc_wait(c, drain, 900), 1);
     assert_int_equal(fc_wait(c, drain, 1000), 0);
     assert_int_equal(ph_op_result(drain)->changed, 1);
@@ -126,7 +118,7 @@ static void child_that_stays_is_not_counted_as_forced(void **state)
     (void)state;
     struct fake_cluster *c = fc_create_settled(2, "");
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c", "on=n1"), 500), 0);
-    struct ph_op *drain = drain_within(c, 1000);
+    struct ph_op *drain = fc_drain_within(c, 1, "n1", 1000);
     assert_int_equal(fc_wait(c, drain, 20000), PH_EFAILED);
     assert_int_equal(fake_count_records(fc_hub(c, 1), "drain_forced"), 1);
     assert_int_equal(drain->forced, 0);

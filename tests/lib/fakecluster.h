@@ -140,7 +140,6 @@ void fc_run(struct fake_cluster *, uint64_t ms);
 bool fc_settle_some(struct fake_cluster *, unsigned set, unsigned nodes, uint64_t ms);
 /* The same for all that live, one view of them all; fails the test otherwise. */
 void fc_settle(struct fake_cluster *);
-
 /* Prints what the nodes say and what they recorded last. */
 void fc_dump(const struct fake_cluster *);
 
@@ -152,6 +151,7 @@ struct ph_op *fc_pin(struct fake_cluster *, unsigned node, const char *ids, cons
 struct ph_op *fc_pin_mode(struct fake_cluster *, unsigned node, const char *ids, const char *to,
                           enum ph_move_mode);
 struct ph_op *fc_drain(struct fake_cluster *, unsigned node, const char *of, bool on);
+struct ph_op *fc_drain_within(struct fake_cluster *, unsigned node, const char *of, uint64_t ms);
 struct ph_op *fc_moves(struct fake_cluster *, unsigned node, enum ph_moves_order);
 struct ph_op *fc_leave(struct fake_cluster *, unsigned node);
 struct ph_op *fc_join(struct fake_cluster *, unsigned node); /* after it has left */

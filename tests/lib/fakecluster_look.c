@@ -54,14 +54,27 @@ struct ph_op *fc_pin_mode(struct fake_cluster *cluster, unsigned node, const cha
     return op;
 }
 
-struct ph_op *fc_drain(struct fake_cluster *cluster, unsigned node, const char *of, bool on)
+static struct ph_op *drain(struct fake_cluster *cluster, unsigned node, const char *of, bool on,
+                           uint64_t deadline_ms)
 {
     struct ph_op *op;
     struct ph_event *event = fake_event(fc_hub(cluster, node), PH_EVENT_DRAIN, &op);
     snprintf(event->place.node, sizeof event->place.node, "%s", of);
     event->place.on = on;
+    event->place.deadline_ms = deadline_ms;
     fc_post_event(&cluster->nodes[node]->fake.hub, event);
     return op;
+}
+
+struct ph_op *fc_drain(struct fake_cluster *cluster, unsigned node, const char *of, bool on)
+{
+    return drain(cluster, node, of, on, 0);
+}
+
+struct ph_op *fc_drain_within(struct fake_cluster *cluster, unsigned node, const char *of,
+                              uint64_t ms)
+{
+    return drain(cluster, node, of, true, ms);
 }
 
 struct ph_op *fc_moves(struct fake_cluster *cluster, unsigned node, enum ph_moves_order order)
