@@ -60,14 +60,17 @@ static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, co
 }
 
 /* Adds the children that have left since the last check to the result of the request. */
-static void count_drained(struct ph_member *member, uint64_t placed)
+static void count_drained(struct ph_member *member, uint64_t placed, uint64_t replicas)
 {
+    if (!placed && replicas < member->undrained_replicas)
+        member->undrained_ms = 0;
     if (placed < member->undrained) {
         atomic_fetch_add_explicit(&member->drain->changed, member->undrained - placed,
                                   memory_order_relaxed);
         member->undrained_ms = 0;
     }
     member->undrained = placed;
+    member->undrained_replicas = replicas;
 }
 
 /* Is each child in one place, and where it belongs? Then the children left on a drained node are
@@ -84,15 +87,27 @@ static bool all_stay(const struct ph_hub *hub)
     return placed == ph_directory_wanted_count(cluster->directory);
 }
 
-/* All children stay where they are, now and once 2 x dead-after ago. A single failed start on
- * another node does not last so long. Restarts of other children in between do not count. */
+/* How long nothing may leave the node. A single failed start on another node does not last
+ * 2 x dead-after. Replicas wait for other instances to come up, and a deadline ends them anyway. */
+static uint64_t patience_ms(const struct ph_hub *hub, const struct ph_member *member)
+{
+    uint64_t for_ms = 2 * hub->cluster->dead_after_ms;
+    if (member->undrained)
+        return for_ms;
+    return ph_wheel_is_armed(&member->drain_deadline.timer)
+               ? PH_NEVER
+               : for_ms + hub->options.migrate_timeout_ms;
+}
+
+/* All children stay where they are, now and when the wait began. Restarts of other
+ * children in between do not count. */
 static bool is_stuck(const struct ph_hub *hub, struct ph_member *member)
 {
     if (!all_stay(hub))
         return false;
     if (!member->undrained_ms)
         member->undrained_ms = hub->now_ms;
-    return hub->now_ms >= member->undrained_ms + 2 * hub->cluster->dead_after_ms;
+    return hub->now_ms - member->undrained_ms >= patience_ms(hub, member);
 }
 
 /* No node has taken children for 2 x dead-after. all_stay does not show that if one was lost, since
@@ -124,6 +139,9 @@ static const char no_target[] =
     "no node is left that could take its children: bring one back, or `undrain` it";
 static const char no_fit[] = "no other node can run what is left there: `children node:NAME` lists "
                              "it, and `child ID` says why";
+static const char no_successor[] =
+    "replicas are left there until other instances run: `children where node = NAME` lists them, "
+    "and `drain NAME deadline=1s` ends them";
 
 /* Completes the request when the node has no children left, or only those that must stay. */
 void ph_cluster_check_drains(struct ph_hub *hub)
@@ -147,16 +165,16 @@ void ph_cluster_check_drains(struct ph_hub *hub)
                           "this node is partitioned: it has stopped its children");
             continue;
         }
-        count_drained(member, placed);
-        if (placed == 0 && !ph_directory_replicas(cluster->directory, slot) && !cluster->scanning &&
-            has_told_all(member))
+        uint64_t replicas = ph_directory_replicas(cluster->directory, slot);
+        count_drained(member, placed, replicas);
+        if (!placed && !replicas && !cluster->scanning && has_told_all(member))
             end_drain(hub, member, 0, NULL);
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
         else if (alone)
             give_up(hub, member, no_target);
         else if (has_told_all(member) && is_stuck(hub, member))
-            give_up(hub, member, no_fit);
+            give_up(hub, member, placed ? no_fit : no_successor);
     }
 }
 
@@ -186,6 +204,8 @@ static void force(struct ph_hub *hub, struct ph_hub_timer *deadline)
     if (!entry || ph_entry_setting(entry) != PH_DRAIN_ON)
         return;
     atomic_store_explicit(&member->drain->forced, left, memory_order_relaxed);
+    if (!left) /* the replicas have their time to end */
+        member->undrained_ms = 0;
     ph_cluster_want(hub, entry, NULL, PH_DRAIN_OVERDUE);
     ph_hub_record(hub, "drain_forced", "", 0, "%s: %llu children", member->info.name,
                   (unsigned long long)left);

@@ -9,6 +9,8 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "engine/base/error.h"
+#include "engine/base/op.h"
 #include "engine/cluster/replicas.h"
 
 #define PASSIVE "redundancy=replica replica.model=active_passive "
@@ -81,6 +83,87 @@ static void replica_that_hangs_ahead_holds_no_child(void **state)
         assert_int_equal(fc_count_on(c, CHILDREN, 1), 0);
         fc_destroy(c);
     }
+}
+
+/* Drains the node of the replica, while every start hangs. `crashes`: that of the primary, too. */
+static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_t deadline_ms)
+{
+    char name[8];
+    fc_start_many(c, 1, "");
+    unsigned primary = (unsigned)fc_where(c, "c-1");
+    unsigned replica = (unsigned)__builtin_ctz(fc_replicas(c, "c-1", false));
+    for (unsigned node = 0; node < NODES; node++)
+        c->nodes[node]->slow = true;
+    if (crashes)
+        fc_crash(c, primary, "c-1");
+    fc_run(c, 20);
+    snprintf(name, sizeof name, "n%u", replica + 1);
+    return fc_drain_within(c, 0, name, deadline_ms);
+}
+
+static void let_start(struct fake_cluster *c)
+{
+    for (unsigned node = 0; node < NODES; node++) {
+        c->nodes[node]->slow = false;
+        if (fake_state(fc_hub(c, node), "c-1") == PH_STATE_STARTING)
+            fake_up(fc_hub(c, node), "c-1");
+    }
+}
+
+/* The replica stays until its successor and the primary run, which may take more than the
+ * 2 x dead-after that a child has to find a node. */
+static void drain_waits_for_a_replica_that_is_needed(void **state)
+{
+    (void)state;
+    for (unsigned crashes = 0; crashes < 2; crashes++) {
+        struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
+        struct ph_op *drain = drain_replica(c, crashes, 0);
+        assert_int_equal(fc_wait(c, drain, 15000), 1);
+        let_start(c);
+        assert_int_equal(fc_wait(c, drain, 1000), 0);
+        fc_destroy(c);
+    }
+}
+
+static void drain_fails_for_a_replica_only_without_a_deadline(void **state)
+{
+    (void)state;
+    for (unsigned deadline_ms = 0; deadline_ms <= 40000; deadline_ms += 40000) {
+        struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
+        struct ph_op *drain = drain_replica(c, true, deadline_ms);
+        assert_int_equal(fc_wait(c, drain, 20000), 1);
+        assert_int_equal(fc_wait(c, drain, 21000), deadline_ms ? 0 : PH_EFAILED);
+        assert_true(deadline_ms || strstr(ph_text_str(&drain->text), "replicas are left"));
+        fc_destroy(c);
+    }
+}
+
+/* Each replica that ends begins the wait anew. */
+static void drain_goes_on_while_replicas_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
+    fc_start_many(c, 2 * CHILDREN, "shutdown=1h");
+    c->nodes[1]->lingers = true;
+    struct ph_op *drain = fc_drain(c, 0, "n2", true);
+    fc_run(c, 1000);
+    unsigned ended = 0;
+    for (unsigned i = 1; i <= 2 * CHILDREN; i++) {
+        struct ph_child *child = fake_child(fc_hub(c, 1), fc_id(i));
+        if (child && !ph_child_is_replica(child))
+            fc_exit(c, 1, fc_id(i), 0);
+    }
+    for (unsigned i = 1; i <= 2 * CHILDREN; i++) {
+        if (!fake_child(fc_hub(c, 1), fc_id(i)))
+            continue;
+        assert_int_equal(fc_wait(c, drain, 10000), 1);
+        fc_exit(c, 1, fc_id(i), 0);
+        fc_run(c, 10);
+        ended++;
+    }
+    assert_in_range(ended, 3, 2 * CHILDREN);
+    assert_int_equal(fc_wait(c, drain, 1000), 0);
+    fc_destroy(c);
 }
 
 static uint32_t just_one(const char *id, uint32_t factor)
@@ -248,6 +331,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(spread_child_moves_by_promotion),
         cmocka_unit_test(replica_that_hangs_ahead_holds_no_child),
+        cmocka_unit_test(drain_waits_for_a_replica_that_is_needed),
+        cmocka_unit_test(drain_fails_for_a_replica_only_without_a_deadline),
+        cmocka_unit_test(drain_goes_on_while_replicas_end),
         cmocka_unit_test(replica_that_never_goes_ahead_costs_two_heartbeats),
         cmocka_unit_test(fewer_replicas_spare_the_one_on_the_owner),
         cmocka_unit_test(paused_moves_keep_no_replica_in_a_hub_without),
