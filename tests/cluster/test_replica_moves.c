@@ -85,6 +85,12 @@ static void replica_that_hangs_ahead_holds_no_child(void **state)
     }
 }
 
+static void hold_starts(struct fake_cluster *c)
+{
+    for (unsigned node = 0; node < NODES; node++)
+        c->nodes[node]->slow = true;
+}
+
 /* Drains the node of the replica, while every start hangs. `crashes`: that of the primary, too. */
 static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_t deadline_ms)
 {
@@ -92,8 +98,7 @@ static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_
     fc_start_many(c, 1, "");
     unsigned primary = (unsigned)fc_where(c, "c-1");
     unsigned replica = (unsigned)__builtin_ctz(fc_replicas(c, "c-1", false));
-    for (unsigned node = 0; node < NODES; node++)
-        c->nodes[node]->slow = true;
+    hold_starts(c);
     if (crashes)
         fc_crash(c, primary, "c-1");
     fc_run(c, 20);
@@ -101,12 +106,14 @@ static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_
     return fc_drain_within(c, 0, name, deadline_ms);
 }
 
-static void let_start(struct fake_cluster *c)
+/* Twice, since the successor of a replica begins only when the primary runs. */
+static void let_start(struct fake_cluster *c, const char *id)
 {
-    for (unsigned node = 0; node < NODES; node++) {
-        c->nodes[node]->slow = false;
-        if (fake_state(fc_hub(c, node), "c-1") == PH_STATE_STARTING)
-            fake_up(fc_hub(c, node), "c-1");
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned node = 0; node < NODES; node++)
+            if (fake_state(fc_hub(c, node), id) == PH_STATE_STARTING)
+                fake_up(fc_hub(c, node), id);
+        fc_run(c, 100);
     }
 }
 
@@ -119,12 +126,13 @@ static void drain_waits_for_a_replica_that_is_needed(void **state)
         struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
         struct ph_op *drain = drain_replica(c, crashes, 0);
         assert_int_equal(fc_wait(c, drain, 15000), 1);
-        let_start(c);
+        let_start(c, "c-1");
         assert_int_equal(fc_wait(c, drain, 1000), 0);
         fc_destroy(c);
     }
 }
 
+/* A primary may never come up, so the wait has an end. */
 static void drain_fails_for_a_replica_only_without_a_deadline(void **state)
 {
     (void)state;
@@ -143,25 +151,21 @@ static void drain_goes_on_while_replicas_end(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
-    fc_start_many(c, 2 * CHILDREN, "shutdown=1h");
-    c->nodes[1]->lingers = true;
+    fc_start_many(c, CHILDREN, "");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..24]", "n1"), 1000), 0);
+    come_to_rest(c);
+    hold_starts(c);
     struct ph_op *drain = fc_drain(c, 0, "n2", true);
     fc_run(c, 1000);
     unsigned ended = 0;
-    for (unsigned i = 1; i <= 2 * CHILDREN; i++) {
-        struct ph_child *child = fake_child(fc_hub(c, 1), fc_id(i));
-        if (child && !ph_child_is_replica(child))
-            fc_exit(c, 1, fc_id(i), 0);
-    }
-    for (unsigned i = 1; i <= 2 * CHILDREN; i++) {
+    for (unsigned i = 1; i <= CHILDREN; i++) {
         if (!fake_child(fc_hub(c, 1), fc_id(i)))
             continue;
         assert_int_equal(fc_wait(c, drain, 10000), 1);
-        fc_exit(c, 1, fc_id(i), 0);
-        fc_run(c, 10);
+        let_start(c, fc_id(i));
         ended++;
     }
-    assert_in_range(ended, 3, 2 * CHILDREN);
+    assert_in_range(ended, 3, CHILDREN);
     assert_int_equal(fc_wait(c, drain, 1000), 0);
     fc_destroy(c);
 }
