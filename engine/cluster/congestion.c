@@ -42,10 +42,11 @@ static uint64_t load_of(const struct ph_hub *hub, const struct ph_member *member
 
 static void judge(struct ph_hub *hub, struct ph_member *member)
 {
-    uint64_t limit = hub->cluster->mail.unread_max;
+    uint64_t limit = hub->cluster->mail.unread_max, load = load_of(hub, member);
+    member->unread.severe = load >= limit + limit / 8;
     if (member->info.congested)
         limit -= limit / 4;
-    bool congested = load_of(hub, member) >= limit;
+    bool congested = load >= limit;
     if (congested == member->info.congested)
         return;
     member->info.congested = congested;

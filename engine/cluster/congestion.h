@@ -4,7 +4,8 @@
  * A hub may produce them faster than another one reads them. So it counts how much the member has
  * not read yet, wherever that lies: on the link, or in the member's queue. At the limit the member
  * is *congested*, and the API refuses more for it until a quarter has been read. Nothing is held
- * back here, since moves, stops and goodbyes rely on the order of the stream.
+ * back here, since moves, stops and goodbyes rely on the order of the stream. But messages that
+ * have waited for their child pass no API, and wait on while the congestion is *severe*.
  *
  * The member tells how far it has read by its answer to a *probe*: a flush request (flush.c) whose
  * token is a position in the stream. Nodes of every version answer that.
@@ -14,6 +15,7 @@
 #ifndef PH_ENGINE_CLUSTER_CONGESTION_H
 #define PH_ENGINE_CLUSTER_CONGESTION_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,6 +30,7 @@ struct ph_unread {
     uint64_t sent, probed, read;
     uint64_t probed_ms;
     uint32_t session; /* in which `read` was set */
+    bool severe;      /* the limit is exceeded by an eighth; the API alone does not get so far */
 };
 
 /* A frame with so many messages or events has been sent. */

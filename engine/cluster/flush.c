@@ -75,7 +75,7 @@ bool ph_mail_has_ended(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_parting *parting = &cluster->mail.parting;
-    ph_parting_give_up(parting);
+    ph_parting_give_up(parting); /* a node that ends does not wait for its quorum */
     bool ended = !parting->next && !parting->present && !parting->held;
     if (!ended)
         return false;

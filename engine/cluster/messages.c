@@ -14,6 +14,7 @@
 enum {
     HOPS_MAX = 64,       /* then the nodes disagree on where the child is, and the message waits */
     OUT_AT_A_TIME = 512, /* waiting messages that are handled in one step */
+    OUT_BYTES = 4 << 20, /* and how much of them goes to one member */
     RECORDS_MAX = 1 << 20,
     /* Number and size of the waiting calls that go with a state. */
     CALLS_ALONG = 32,
@@ -120,12 +121,12 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
 }
 
 /* Does the instance here end while the child is wanted? The next one may have another spec or node.
- * Nothing waits for an instance that hangs. */
+ * Nothing waits for an instance that hangs. In a fence messages share the fate of the mailbox. */
 static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);
-    return ph_child_state(child) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) &&
-           !ph_parting_refuses(hub) && !hub->cluster->abandoned && !ph_super_outlives_kill(child);
+    return ph_child_state(child) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) && !hub->fenced &&
+           !hub->cluster->abandoned && !ph_super_outlives_kill(child);
 }
 
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
@@ -151,7 +152,7 @@ static void deliver(struct ph_hub *hub, struct ph_child *child, struct ph_routed
     bool call = message->box->op; /* a cast can wait for the next start, however late that is */
     if (call && state == PH_STATE_FAILED)
         rc = PH_EGAVEUP;
-    else if (ph_super_ends(child) ||
+    else if ((ph_super_ends(child) && !ph_parting_holds(&hub->cluster->mail.parting)) ||
              (call && state == PH_STATE_STOPPING && ph_super_outlives_kill(child)))
         rc = PH_ESTOPPING;
     if (rc == 0)
@@ -305,7 +306,8 @@ static void set_route(struct ph_hub *hub, struct ph_entry *entry)
 
 /* ---- Routing --------------------------------------------------------------------------------- */
 
-/* Sends or delivers waiting messages, in order. Returns true if there are more. */
+/* Sends or delivers waiting messages, in order. Returns true if more can follow in the next step.
+ * They may be more than a link holds, so the rest stays when that is nearly full. */
 static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
@@ -315,6 +317,12 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
         enum way way = way_of(hub, entry, &to);
         if (way == WAY_NONE)
             return false;
+        if (way == WAY_AWAY && to->unread.severe) {
+            look_again(hub, hub->cluster->heartbeat_ms);
+            return false;
+        }
+        if (way == WAY_AWAY && to->mail.records.length >= OUT_BYTES)
+            return true;
         ph_routed_messages_take(&mail->waiting, &message);
         if (way == WAY_HERE)
             receive(hub, entry, &message);

@@ -61,7 +61,7 @@ void ph_parting_fence(struct ph_hub *hub, bool holds)
 void ph_parting_review(struct ph_hub *hub)
 {
     struct ph_parting *parting = &hub->cluster->mail.parting;
-    if (parting->hold != PH_HOLD_WAITS)
+    if (!ph_parting_holds(parting))
         return;
     if (!hub->fenced)
         parting->hold = PH_HOLD_PASSED;
@@ -71,13 +71,7 @@ void ph_parting_review(struct ph_hub *hub)
         ph_cluster_look_again(hub->cluster, parting->hold_until_ms);
 }
 
-void ph_parting_give_up(struct ph_parting *parting)
-{
-    if (parting->hold == PH_HOLD_WAITS)
-        parting->hold = PH_HOLD_FAILED;
-}
-
-bool ph_parting_refuses(const struct ph_hub *hub)
+static bool fence_refuses(const struct ph_hub *hub)
 {
     return hub->fenced && hub->cluster->mail.parting.hold == PH_HOLD_FAILED;
 }
@@ -90,8 +84,7 @@ bool ph_parting_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_child
     bool moved = ph_child_state(child) == PH_STATE_MOVING;
     if (atomic_load_explicit(&child->route, memory_order_relaxed) & PH_ROUTE_DRAINED)
         return false;
-    if (!ph_entry_spec_rcu(entry) || ph_parting_refuses(hub) ||
-        (hub->cluster->abandoned && !moved)) {
+    if (!ph_entry_spec_rcu(entry) || fence_refuses(hub) || (hub->cluster->abandoned && !moved)) {
         ph_mail_refuse_unread(hub, child);
         return false;
     }
@@ -128,11 +121,11 @@ static void part(struct ph_hub *hub, struct ph_child *child, bool refuses)
 static void part_or_hold(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_parting *parting = &hub->cluster->mail.parting;
-    if (parting->hold == PH_HOLD_WAITS && has_unread(child)) {
+    if (ph_parting_holds(parting) && has_unread(child)) {
         child->next_retracted = parting->held;
         parting->held = child;
     } else {
-        part(hub, child, ph_parting_refuses(hub));
+        part(hub, child, fence_refuses(hub));
     }
 }
 

@@ -8,9 +8,10 @@
  * While only few children move, each asks for its grace period when its state is sent. Mostly that
  * is over before the target answers, and the child need not be kept.
  *
- * A fence that only lacks the lease may be over before any node counts as lost, and then no message
- * may be lost either. So the children that it kills are *held* with their mailboxes. Once a node or
- * a session is lost their messages fail, since other instances may be handling newer ones.
+ * A node that only lacks its lease may have it back before any node counts as lost, and then no
+ * message may be lost either. So the children that such a fence kills are *held* with their
+ * mailboxes. Once a node or a session is lost their messages fail, since other instances may be
+ * handling newer ones.
  *
  * One grace period runs at a time. Part of a hub's cluster half: only for the hub's actor.
  */
@@ -48,11 +49,20 @@ bool ph_parting_keep(struct ph_hub *, struct ph_entry *, struct ph_child *);
 
 /* A fence begins. `holds`: its only reason is that the lease has ended. */
 void ph_parting_fence(struct ph_hub *, bool holds);
-/* Ends the hold with the fence, or after dead-after. Plans the next review. */
+/* Ends the hold when the fence has ended, or after dead-after. Plans the next review. */
 void ph_parting_review(struct ph_hub *);
-void ph_parting_give_up(struct ph_parting *); /* the messages that are held fail */
-/* Is this node fenced, and do the messages of the children that end fail? */
-bool ph_parting_refuses(const struct ph_hub *);
+
+static inline bool ph_parting_holds(const struct ph_parting *parting)
+{
+    return parting->hold == PH_HOLD_WAITS;
+}
+
+/* The messages that are held fail. */
+static inline void ph_parting_give_up(struct ph_parting *parting)
+{
+    if (ph_parting_holds(parting))
+        parting->hold = PH_HOLD_FAILED;
+}
 
 static inline bool ph_parting_is_due(const struct ph_parting *parting)
 {
@@ -61,7 +71,7 @@ static inline bool ph_parting_is_due(const struct ph_parting *parting)
 
 static inline bool ph_parting_has_work(const struct ph_parting *parting)
 {
-    return ph_parting_is_due(parting) || (parting->held && parting->hold != PH_HOLD_WAITS);
+    return ph_parting_is_due(parting) || (parting->held && !ph_parting_holds(parting));
 }
 
 void ph_parting_work(struct ph_hub *); /* collects a slice of the mailboxes */

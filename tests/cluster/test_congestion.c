@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -99,6 +100,38 @@ static void messages_count_like_events(void **state)
     fc_run(c, LATE_MS);
     assert_string_equal(congested(c), "");
     assert_int_equal(fc_heard(c, "a", "text"), 120);
+}
+
+/* They have passed the API before it was known that they would need the link. */
+static void waiting_messages_do_not_overflow_the_link(void **state)
+{
+    enum { BYTES = 256 << 10, COUNT = 400, ROOM = 32 << 20 };
+    static char text[BYTES];
+    struct fake_cluster *c = *state;
+    struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
+    const struct ph_unread *unread = &ph_member_by_name(cluster, "n2")->unread;
+    char id[16];
+    cluster->mail.unread_max = ROOM - ROOM / 4;
+    fc_start_one(c, id);
+    struct ph_op *move = fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD);
+    for (unsigned ms = 0; ms < 10 * LATE_MS && fake_state(fc_hub(c, 0), id) != PH_STATE_MOVING;
+         ms++)
+        fc_run(c, 1);
+    memset(text, '.', BYTES - 1);
+    for (unsigned i = 0; i < COUNT; i++) {
+        text[0] = (char)('a' + i % 26);
+        fc_send(c, 0, id, text);
+    }
+    fc_run(c, 10);
+    assert_int_equal(unread->sent, 0);
+    for (unsigned ms = 0; ms < 20 * LATE_MS; ms++) {
+        fc_run(c, 1);
+        assert_in_range(unread->sent - unread->read, 0, ROOM);
+    }
+    assert_int_equal(fake_code(move), 0);
+    assert_int_equal(c->nodes[1]->heard_count, COUNT);
+    for (unsigned i = 0; i < COUNT; i++)
+        assert_int_equal(c->nodes[1]->heard[i].text[0], 'a' + i % 26);
 }
 
 /* Otherwise each answer would publish the members twice. */
@@ -267,6 +300,7 @@ int main(void)
         CONGESTION_TEST(prompt_reader_is_never_congested),
         CONGESTION_TEST(congestion_is_published_at_once),
         CONGESTION_TEST(messages_count_like_events),
+        CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
         CONGESTION_TEST(lost_probes_are_repeated),
         CONGESTION_TEST(congestion_ends_with_its_session),

@@ -88,7 +88,30 @@ static void messages_fail_when_a_node_is_lost(void **state)
     fc_heal(c);
     fc_settle(c);
     assert_int_equal(fc_heard(c, id, "old"), 0);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->mail.dropped, 1);
     fc_assert_at_rest(c);
+}
+
+/* A node that wakes from a long stall reads old messages before it learns that it was left out. */
+static void messages_fail_that_came_while_the_child_ended(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct fc_node *node = c->nodes[0];
+    char id[16];
+    fc_start_one(c, id);
+    node->mute = node->lingers = true;
+    fc_cut(c, 0, 1);
+    fc_cut(c, 0, 2);
+    run_until_fenced(c);
+    fc_send(c, 1, id, "old");
+    fc_run(c, 5);
+    node->mute = node->lingers = false;
+    fc_exit(c, 0, id, 0);
+    fc_run(c, 3 * (uint64_t)DEAD_AFTER_MS);
+    fc_heal(c);
+    fc_settle(c);
+    assert_int_equal(fc_heard(c, id, "old"), 0);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->mail.dropped, 1);
 }
 
 /* Echoes that take longer than a lease keep n1 fenced, although it loses nobody. */
@@ -134,8 +157,11 @@ static void messages_fail_when_the_node_ends(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(messages_outlast_a_short_fence),          TEST(messages_fail_when_a_node_is_lost),
-        TEST(messages_wait_no_longer_than_dead_after), TEST(messages_fail_at_once_without_a_quorum),
+        TEST(messages_outlast_a_short_fence),
+        TEST(messages_fail_when_a_node_is_lost),
+        TEST(messages_fail_that_came_while_the_child_ended),
+        TEST(messages_wait_no_longer_than_dead_after),
+        TEST(messages_fail_at_once_without_a_quorum),
         TEST(messages_fail_when_the_node_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
