@@ -243,6 +243,15 @@ static bool awaits_target(const struct ph_hub *hub, const struct ph_transfer *mo
            ph_merge_would_win(hub, move);
 }
 
+/* A row may tell of an earlier move while the child is paused here: it is late, or a replica of its
+ * node repeats it. If the state has run nowhere else, that counts as little as if the child had
+ * kept running. Not so after a fence, see is_another. */
+static void forget_earlier_move(const struct ph_cluster *cluster, const struct ph_transfer *move)
+{
+    if (move->unused && move->fences == cluster->fences)
+        ph_entry_arrived(move->entry, move->epoch);
+}
+
 static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -253,6 +262,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
         ask_again(hub, move);
         return;
     }
+    forget_earlier_move(cluster, move);
     bool elsewhere =
         is_elsewhere(cluster, move) && !(move->unused && ph_merge_would_win(hub, move));
     if (elsewhere ? awaits_target(hub, move)
