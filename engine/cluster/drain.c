@@ -60,17 +60,14 @@ static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, co
 }
 
 /* Adds the children that have left since the last check to the result of the request. */
-static void count_drained(struct ph_member *member, uint64_t placed, uint64_t replicas)
+static void count_drained(struct ph_member *member, uint64_t placed)
 {
-    if (!placed && replicas < member->undrained_replicas)
-        member->undrained_ms = 0;
     if (placed < member->undrained) {
         atomic_fetch_add_explicit(&member->drain->changed, member->undrained - placed,
                                   memory_order_relaxed);
         member->undrained_ms = 0;
     }
     member->undrained = placed;
-    member->undrained_replicas = replicas;
 }
 
 /* Is each child in one place, and where it belongs? Then the children left on a drained node are
@@ -88,7 +85,7 @@ static bool all_stay(const struct ph_hub *hub)
 }
 
 /* How long nothing may leave the node. A single failed start on another node does not last
- * 2 x dead-after. Replicas wait for other instances to come up, and a deadline ends them anyway. */
+ * 2 x dead-after. Replicas wait for their primaries to come up, and a deadline ends them anyway. */
 static uint64_t patience_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
     uint64_t for_ms = 2 * hub->cluster->dead_after_ms;
@@ -139,8 +136,8 @@ static const char no_target[] =
     "no node is left that could take its children: bring one back, or `undrain` it";
 static const char no_fit[] = "no other node can run what is left there: `children node:NAME` lists "
                              "it, and `child ID` says why";
-static const char no_successor[] =
-    "replicas are left there until other instances run: `children where node = NAME` lists them, "
+static const char no_primary[] =
+    "replicas are left there until their primaries run: `children where node = NAME` lists them, "
     "and `drain NAME deadline=1s` ends them";
 
 /* Completes the request when the node has no children left, or only those that must stay. */
@@ -165,16 +162,16 @@ void ph_cluster_check_drains(struct ph_hub *hub)
                           "this node is partitioned: it has stopped its children");
             continue;
         }
-        uint64_t replicas = ph_directory_replicas(cluster->directory, slot);
-        count_drained(member, placed, replicas);
-        if (!placed && !replicas && !cluster->scanning && has_told_all(member))
+        count_drained(member, placed);
+        if (placed == 0 && !ph_directory_replicas(cluster->directory, slot) && !cluster->scanning &&
+            has_told_all(member))
             end_drain(hub, member, 0, NULL);
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
         else if (alone)
             give_up(hub, member, no_target);
         else if (has_told_all(member) && is_stuck(hub, member))
-            give_up(hub, member, placed ? no_fit : no_successor);
+            give_up(hub, member, placed ? no_fit : no_primary);
     }
 }
 

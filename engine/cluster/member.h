@@ -190,11 +190,11 @@ struct ph_member {
     struct ph_origin origin;
 
     /* By drain.c: */
-    struct ph_op *drain;                    /* request that drains it, or NULL */
-    struct ph_hub_timer drain_deadline;     /* of that request, if it has one */
-    uint64_t undrained, undrained_replicas; /* how many were left there at the last check */
-    uint64_t undrained_ms;                  /* since when they stay; 0: they may still go */
-    uint64_t targets_ms;                    /* when some node last took children */
+    struct ph_op *drain;                /* request that drains it, or NULL */
+    struct ph_hub_timer drain_deadline; /* of that request, if it has one */
+    uint64_t undrained;                 /* number of children left there at the last check */
+    uint64_t undrained_ms; /* since when no other node can run them; 0: another one may */
+    uint64_t targets_ms;   /* when some node last took children */
 };
 
 #endif

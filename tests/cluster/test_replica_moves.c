@@ -85,12 +85,6 @@ static void replica_that_hangs_ahead_holds_no_child(void **state)
     }
 }
 
-static void hold_starts(struct fake_cluster *c)
-{
-    for (unsigned node = 0; node < NODES; node++)
-        c->nodes[node]->slow = true;
-}
-
 /* Drains the node of the replica, while every start hangs. `crashes`: that of the primary, too. */
 static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_t deadline_ms)
 {
@@ -98,7 +92,8 @@ static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_
     fc_start_many(c, 1, "");
     unsigned primary = (unsigned)fc_where(c, "c-1");
     unsigned replica = (unsigned)__builtin_ctz(fc_replicas(c, "c-1", false));
-    hold_starts(c);
+    for (unsigned node = 0; node < NODES; node++)
+        c->nodes[node]->slow = true;
     if (crashes)
         fc_crash(c, primary, "c-1");
     fc_run(c, 20);
@@ -107,12 +102,12 @@ static struct ph_op *drain_replica(struct fake_cluster *c, bool crashes, uint64_
 }
 
 /* Twice, since the successor of a replica begins only when the primary runs. */
-static void let_start(struct fake_cluster *c, const char *id)
+static void let_start(struct fake_cluster *c)
 {
     for (unsigned round = 0; round < 2; round++) {
         for (unsigned node = 0; node < NODES; node++)
-            if (fake_state(fc_hub(c, node), id) == PH_STATE_STARTING)
-                fake_up(fc_hub(c, node), id);
+            if (fake_state(fc_hub(c, node), "c-1") == PH_STATE_STARTING)
+                fake_up(fc_hub(c, node), "c-1");
         fc_run(c, 100);
     }
 }
@@ -126,7 +121,7 @@ static void drain_waits_for_a_replica_that_is_needed(void **state)
         struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
         struct ph_op *drain = drain_replica(c, crashes, 0);
         assert_int_equal(fc_wait(c, drain, 15000), 1);
-        let_start(c, "c-1");
+        let_start(c);
         assert_int_equal(fc_wait(c, drain, 1000), 0);
         fc_destroy(c);
     }
@@ -144,30 +139,6 @@ static void drain_fails_for_a_replica_only_without_a_deadline(void **state)
         assert_true(deadline_ms || strstr(ph_text_str(&drain->text), "replicas are left"));
         fc_destroy(c);
     }
-}
-
-/* Each replica that ends begins the wait anew. */
-static void drain_goes_on_while_replicas_end(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(NODES, PASSIVE);
-    fc_start_many(c, CHILDREN, "");
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..24]", "n1"), 1000), 0);
-    come_to_rest(c);
-    hold_starts(c);
-    struct ph_op *drain = fc_drain(c, 0, "n2", true);
-    fc_run(c, 1000);
-    unsigned ended = 0;
-    for (unsigned i = 1; i <= CHILDREN; i++) {
-        if (!fake_child(fc_hub(c, 1), fc_id(i)))
-            continue;
-        assert_int_equal(fc_wait(c, drain, 10000), 1);
-        let_start(c, fc_id(i));
-        ended++;
-    }
-    assert_in_range(ended, 3, CHILDREN);
-    assert_int_equal(fc_wait(c, drain, 1000), 0);
-    fc_destroy(c);
 }
 
 static uint32_t just_one(const char *id, uint32_t factor)
@@ -337,7 +308,6 @@ int main(void)
         cmocka_unit_test(replica_that_hangs_ahead_holds_no_child),
         cmocka_unit_test(drain_waits_for_a_replica_that_is_needed),
         cmocka_unit_test(drain_fails_for_a_replica_only_without_a_deadline),
-        cmocka_unit_test(drain_goes_on_while_replicas_end),
         cmocka_unit_test(replica_that_never_goes_ahead_costs_two_heartbeats),
         cmocka_unit_test(fewer_replicas_spare_the_one_on_the_owner),
         cmocka_unit_test(paused_moves_keep_no_replica_in_a_hub_without),
