@@ -30,7 +30,7 @@ struct ph_unread {
     uint64_t sent, probed, read;
     uint64_t probed_ms;
     uint32_t session; /* in which `read` was set */
-    bool severe;      /* the limit is exceeded by an eighth; the API alone does not get so far */
+    bool severe;      /* the limit is exceeded by an eighth */
 };
 
 /* A frame with so many messages or events has been sent. */

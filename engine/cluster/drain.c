@@ -96,8 +96,8 @@ static uint64_t patience_ms(const struct ph_hub *hub, const struct ph_member *me
                : for_ms + hub->options.migrate_timeout_ms;
 }
 
-/* All children stay where they are, now and when the wait began. Restarts of other
- * children in between do not count. */
+/* All children stay where they are, now and when the wait began. Restarts of other children in
+ * between do not count. */
 static bool is_stuck(const struct ph_hub *hub, struct ph_member *member)
 {
     if (!all_stay(hub))

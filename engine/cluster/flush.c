@@ -7,6 +7,8 @@
  *      messages for these children elsewhere, so all that it sent here is before its answer.
  *   4. The node forwards the messages that it received, passes on the replies to calls, and ends.
  *
+ * Waiting messages that go out after a request are followed by a new one.
+ *
  * It gives up `dead_after` after the last reachable member has answered, and at shutdown.timeout.
  * See messages.h.
  */
@@ -89,13 +91,17 @@ bool ph_mail_has_ended(struct ph_hub *hub)
     return is_out_of_time(hub) || ended;
 }
 
+void ph_mail_flush_again(struct ph_member *member)
+{
+    member->asked_flush = false;
+    member->flush = 0;
+}
+
 void ph_mail_forget_flush(struct ph_cluster *cluster)
 {
     cluster->mail.flush_ms = 0;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        cluster->members[slot]->asked_flush = false;
-        cluster->members[slot]->flush = 0;
-    }
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        ph_mail_flush_again(cluster->members[slot]);
 }
 
 void ph_mail_answer_flush(struct ph_member *member, uint64_t token)

@@ -121,7 +121,8 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
 }
 
 /* Does the instance here end while the child is wanted? The next one may have another spec or node.
- * Nothing waits for an instance that hangs. In a fence messages share the fate of the mailbox. */
+ * Nothing waits for an instance that hangs. In a fence messages go to the mailbox, and are held or
+ * fail with it. */
 static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);
@@ -324,10 +325,12 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
         if (way == WAY_AWAY && to->mail.records.length >= OUT_BYTES)
             return true;
         ph_routed_messages_take(&mail->waiting, &message);
-        if (way == WAY_HERE)
+        if (way == WAY_HERE) {
             receive(hub, entry, &message);
-        else
+        } else {
             send_to(hub, to, entry, &message);
+            ph_mail_flush_again(to);
+        }
     }
     return mail->waiting.first;
 }

@@ -118,6 +118,7 @@ void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
  * asks all members for a flush, whose answers count until it is forgotten. */
 bool ph_mail_has_ended(struct ph_hub *);
 void ph_mail_forget_flush(struct ph_cluster *);
+void ph_mail_flush_again(struct ph_member *); /* its answer so far does not count */
 void ph_mail_pack_flush(struct ph_text *records, uint64_t token);
 /* Answers the flush of another node, behind everything that this node has sent to it. */
 void ph_mail_answer_flush(struct ph_member *, uint64_t token);

@@ -102,16 +102,14 @@ static void messages_count_like_events(void **state)
     assert_int_equal(fc_heard(c, "a", "text"), 120);
 }
 
-/* They have passed the API before it was known that they would need the link. */
-static void waiting_messages_do_not_overflow_the_link(void **state)
+enum { BYTES = 256 << 10, COUNT = 400, ROOM = 32 << 20 };
+
+/* COUNT messages wait on n1 for a child that moves to n2. Returns the move. */
+static struct ph_op *move_with_waiting_messages(struct fake_cluster *c, uint64_t limit)
 {
-    enum { BYTES = 256 << 10, COUNT = 400, ROOM = 32 << 20 };
     static char text[BYTES];
-    struct fake_cluster *c = *state;
-    struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
-    const struct ph_unread *unread = &ph_member_by_name(cluster, "n2")->unread;
     char id[16];
-    cluster->mail.unread_max = ROOM - ROOM / 4;
+    fc_hub(c, 0)->hub.cluster->mail.unread_max = limit;
     fc_start_one(c, id);
     struct ph_op *move = fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD);
     for (unsigned ms = 0; ms < 10 * LATE_MS && fake_state(fc_hub(c, 0), id) != PH_STATE_MOVING;
@@ -122,6 +120,15 @@ static void waiting_messages_do_not_overflow_the_link(void **state)
         text[0] = (char)('a' + i % 26);
         fc_send(c, 0, id, text);
     }
+    return move;
+}
+
+/* They have passed the API before it was known that they would need the link. */
+static void waiting_messages_do_not_overflow_the_link(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_unread *unread = &ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->unread;
+    struct ph_op *move = move_with_waiting_messages(c, ROOM - ROOM / 4);
     fc_run(c, 10);
     assert_int_equal(unread->sent, 0);
     for (unsigned ms = 0; ms < 20 * LATE_MS; ms++) {
@@ -132,6 +139,15 @@ static void waiting_messages_do_not_overflow_the_link(void **state)
     assert_int_equal(c->nodes[1]->heard_count, COUNT);
     for (unsigned i = 0; i < COUNT; i++)
         assert_int_equal(c->nodes[1]->heard[i].text[0], 'a' + i % 26);
+}
+
+/* They go out behind its first flush, and for longer than dead-after. */
+static void ending_node_passes_on_all_waiting_messages(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, move_with_waiting_messages(c, ROOM / 4), 2000), 0);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 9000), 0);
+    assert_int_equal(c->nodes[1]->heard_count, COUNT);
 }
 
 /* Otherwise each answer would publish the members twice. */
@@ -301,6 +317,7 @@ int main(void)
         CONGESTION_TEST(congestion_is_published_at_once),
         CONGESTION_TEST(messages_count_like_events),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
+        CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
         CONGESTION_TEST(lost_probes_are_repeated),
         CONGESTION_TEST(congestion_ends_with_its_session),
