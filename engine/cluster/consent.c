@@ -3,8 +3,6 @@
 
 #include "engine/cluster/move.h"
 
-enum { STANDBY_END_MS = 20 }; /* least time that a standby instance is given to end */
-
 /* The time from which the move is forced. The child has put it off. */
 static uint64_t end_of_patience(const struct ph_hub *hub, const struct ph_entry *entry)
 {
@@ -53,7 +51,6 @@ uint64_t ph_consent_defer(struct ph_hub *hub, struct ph_entry *entry, const char
     uint64_t left_ms = end_ms > hub->now_ms ? end_ms - hub->now_ms : 0;
     uint64_t pause_ms = left_ms < interval_ms ? left_ms : interval_ms;
     struct ph_rare *rare = ph_entry_edit(entry);
-    rare->refused_ms = hub->now_ms;
     rare->refused_until_ms = hub->now_ms + pause_ms;
     rare->asks_ms = rare->consented ? 0 : rare->refused_until_ms;
     rare->consented = false;
@@ -67,13 +64,6 @@ void ph_consent_limit_pause(const struct ph_hub *hub, struct ph_entry *entry)
     struct ph_rare *rare = ph_entry_edit(entry);
     rare->retry_ms = rare->refused_until_ms = end_of_patience(hub, entry);
     rare->asks_ms = rare->asks_ms ? rare->retry_ms : 0;
-}
-
-/* The time since the refusal, so the pauses double. */
-uint64_t ph_consent_standby_pause_ms(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    uint64_t pause_ms = hub->now_ms - ph_entry_rare(entry)->refused_ms + STANDBY_END_MS;
-    return pause_ms < PH_MOVE_RETRY_MS ? pause_ms : PH_MOVE_RETRY_MS;
 }
 
 /* The pause after a failed move, and that of `migrations abort`, are not the child's to end. */

@@ -16,9 +16,6 @@ bool ph_consent_forces(struct ph_hub *, struct ph_entry *);
 void ph_consent_look(struct ph_hub *, struct ph_entry *);
 /* The child has put its move off. Returns the time until it is asked again. */
 uint64_t ph_consent_defer(struct ph_hub *, struct ph_entry *, const char *why);
-/* The child has put its move off, and the next try has failed before it was asked, probably because
- * the last standby instance is still ending. Returns the time until it is tried again. */
-uint64_t ph_consent_standby_pause_ms(const struct ph_hub *, const struct ph_entry *);
 /* The child is ready, and is asked at once. If it refuses then, it waits the whole interval, so
  * that it cannot keep two nodes busy. */
 void ph_consent_on_given(struct ph_hub *, struct ph_event *);

@@ -6,6 +6,8 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/replicas.h"
 
+enum { STANDBY_END_MS = 20 }; /* least time that a standby instance is given to end */
+
 /* How much it costs if a child stays on this node. */
 enum urgency { URGENCY_NONE = 1, URGENCY_OVERDUE, URGENCY_LEAVING, URGENCY_ENDING };
 
@@ -48,9 +50,25 @@ static struct ph_rare *begin(struct ph_hub *hub, const struct ph_transfer *move,
     struct ph_rare *rare = ph_entry_edit(move->entry);
     rare->pauses_last = by_child && move->left;
     rare->refused_by = 0;
+    uint64_t tried_clock = move->idle ? move->began_clock : move->epoch;
+    if (tried_clock > rare->tried_clock)
+        rare->tried_clock = tried_clock;
     rare->retry_ms = hub->now_ms + ms;
     ph_due_scan_at(hub->cluster, rare->retry_ms);
     return rare;
+}
+
+/* The pause while the last standby instance is still ending: the time so far, so it doubles. */
+static uint64_t standby_pause_ms(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return hub->now_ms - ph_entry_rare(entry)->called_off_ms + STANDBY_END_MS;
+}
+
+/* That is the likely cause if a try fails before the child is asked, and soon after the last. */
+static bool meets_old_standby(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return move->phase == PH_MOVE_PREPARING && ph_entry_rare(move->entry)->called_off_ms &&
+           standby_pause_ms(hub, move->entry) < PH_MOVE_RETRY_MS;
 }
 
 static uint64_t pause_ms(struct ph_hub *hub, const struct ph_transfer *move)
@@ -60,20 +78,22 @@ static uint64_t pause_ms(struct ph_hub *hub, const struct ph_transfer *move)
         return ph_fit_told(hub, entry, hub->cluster->members[move->member]);
     if (move->late || move->too_large)
         return ph_fit_sent_back(hub, entry);
-    if (move->phase == PH_MOVE_PREPARING && ph_entry_rare(entry)->deferred_ms && !move->refused &&
-        entry->clock <= move->began_clock)
-        return ph_consent_standby_pause_ms(hub, entry);
     if ((move->refused || ph_move_is_early(move)) && ph_move_is_misdirected(hub, move))
         return 0; /* that says nothing about the next target */
     if (move->refused)
         return ph_fit_sent_back(hub, entry);
     /* A new spec has not failed to move, and perhaps cannot run here. */
-    return entry->clock > move->began_clock ? 0 : PH_MOVE_RETRY_MS;
+    if (entry->clock > move->began_clock)
+        return move->hot ? STANDBY_END_MS : 0;
+    return meets_old_standby(hub, move) ? standby_pause_ms(hub, entry) : PH_MOVE_RETRY_MS;
 }
 
 void ph_move_pause_failed(struct ph_hub *hub, const struct ph_transfer *move)
 {
-    struct ph_rare *rare = begin(hub, move, pause_ms(hub, move), move->too_large || move->unsaved);
+    uint64_t ms = pause_ms(hub, move);
+    struct ph_rare *rare = begin(hub, move, ms, move->too_large || move->unsaved);
+    if (ms <= STANDBY_END_MS || !meets_old_standby(hub, move))
+        rare->called_off_ms = hub->now_ms;
     rare->failed_at = (uint8_t)urgency_of(hub);
     if (move->refused)
         rare->refused_by = move->member;
@@ -81,7 +101,7 @@ void ph_move_pause_failed(struct ph_hub *hub, const struct ph_transfer *move)
 
 void ph_move_pause_deferred(struct ph_hub *hub, const struct ph_transfer *move, uint64_t ms)
 {
-    (void)begin(hub, move, ms, true);
+    begin(hub, move, ms, true)->called_off_ms = hub->now_ms;
 }
 
 static bool ends_early(const struct ph_hub *hub, const struct ph_entry *entry,
@@ -109,6 +129,20 @@ static void begin_anew_if_urgent(const struct ph_hub *hub, struct ph_entry *entr
     ph_fit_forget_refusals(entry);
 }
 
+/* A request has restarted or replaced the instance that failed to move, and may have been the
+ * cause. The source may hear of it before or after the failure. Each request ends one pause. */
+static void begin_anew_if_asked(struct ph_entry *entry)
+{
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    if (!rare->retry_ms || rare->retry_ms == PH_NEVER || rare->anew <= rare->tried_clock ||
+        ph_consent_pauses(entry))
+        return;
+    ph_entry_edit(entry)->tried_clock = rare->anew;
+    if (rare->retry_ms > rare->called_off_ms + STANDBY_END_MS)
+        ph_entry_edit(entry)->retry_ms = rare->called_off_ms + STANDBY_END_MS;
+    ph_fit_forget_refusals(entry);
+}
+
 void ph_move_pause_look(const struct ph_hub *hub, struct ph_entry *entry)
 {
     if (ph_entry_rare(entry)->failed_at > urgency_of(hub))
@@ -118,6 +152,7 @@ void ph_move_pause_look(const struct ph_hub *hub, struct ph_entry *entry)
 bool ph_move_pause_holds(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
 {
     begin_anew_if_urgent(hub, entry);
+    begin_anew_if_asked(entry);
     ph_consent_limit_pause(hub, entry);
     if (ph_entry_rare(entry)->retry_ms && ends_early(hub, entry, target))
         ph_entry_edit(entry)->retry_ms = 0;

@@ -56,6 +56,8 @@ struct ph_rare {
     bool pauses_last;          /* a last move waits for `retry_ms`, too */
     uint8_t failed_at;         /* the node's least urgency since the last failed move; 0: none */
     uint16_t refused_by;       /* the pause holds only for moves to that member; 0: for all */
+    uint64_t tried_clock;      /* an `anew` above it ends the pause */
+    uint64_t called_off_ms;    /* when its last standby instance may have been told to end, or 0 */
 
     /* By move_time.c, after a move that has missed a time-out: */
     uint64_t save_ms, start_ms; /* what the child has needed here; 0: not known */
@@ -73,8 +75,7 @@ struct ph_rare {
 
     /* By consent.c: */
     _Atomic uint64_t deferred_ms; /* when it first put its move off; 0: it has not */
-    uint64_t refused_ms;          /* its last refusal, … */
-    uint64_t refused_until_ms;    /* … and the end of the pause after that */
+    uint64_t refused_until_ms;    /* end of the pause after its last refusal */
     uint64_t asks_ms; /* with `deferred_ms`: the retry_ms that its consent may cut short, or 0 */
     bool consented;   /* with `deferred_ms`: it was asked last because of its consent */
 

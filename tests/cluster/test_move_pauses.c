@@ -258,6 +258,90 @@ static void move_of_a_spread_child_is_called_off_when_it_may_stay(void **state)
     }
 }
 
+/* How long a `migrate` to n2 takes if that node is asked to replace or restart the child so much
+ * later. Each frame takes 4 ms, but those from n3 to one of the others 12. */
+static uint64_t time_with_request(const char *options, bool restarts, unsigned asked, unsigned far,
+                                  unsigned after_ms)
+{
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(3, options);
+    fc_start_one(c, id);
+    for (unsigned pipe = 0; pipe < 9; pipe++)
+        c->pipes[pipe / 3][pipe % 3].late_ms = 3;
+    c->pipes[2][far].late_ms = 11;
+    uint64_t began_ms = c->now_ms;
+    struct ph_op *pin = fc_pin(c, 0, id, "n2");
+    fc_run(c, after_ms);
+    if (restarts)
+        fake_restart(fc_hub(c, asked), id);
+    else
+        fake_start_with(fc_hub(c, asked), id, "args=other",
+                        (struct ph_start_options){.if_exists = PH_IF_EXISTS_REPLACE});
+    assert_int_equal(fc_wait(c, pin, 60000), 0);
+    uint64_t took_ms = c->now_ms - began_ms;
+    fc_settle(c);
+    assert_int_equal(fc_where(c, id), 1);
+    fc_destroy(c);
+    return took_ms;
+}
+
+/* The new instance has not failed to move, whichever node hears of the request first. */
+static void replacement_or_restart_amid_a_move_causes_no_pause(void **state)
+{
+    static const char *const options[] = {"migration=cold", "migration=hot",
+                                          "migration=hot redundancy=replica"};
+    (void)state;
+    for (unsigned way = 0; way < 3 * 2 * 3 * 2; way++)
+        for (unsigned after_ms = 0; after_ms < 20; after_ms += 2)
+            assert_in_range(
+                time_with_request(options[way % 3], way / 3 % 2, way / 6 % 3, way / 18, after_ms),
+                0, SOON_MS);
+}
+
+/* The target refuses the next tries until that standby instance has ended. They become rarer, and
+ * do not disturb the child. */
+static void try_follows_the_end_of_the_last_standby_instance(void **state)
+{
+    char id[16];
+    (void)state;
+    for (unsigned end_ms = 100; end_ms <= 10000; end_ms *= 100) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), fc_start_one(c, id)), SOON_MS), 0);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id, "shutdown=1m"), SOON_MS), 0);
+        c->pipes[1][0].stream_ms = 5;
+        c->nodes[1]->lingers = true;
+        struct ph_op *pin = fc_pin(c, 0, id, "n2");
+        fc_run(c, 2);
+        fake_restart(fc_hub(c, 0), id);
+        fc_run(c, end_ms);
+        assert_in_range(aborts(c), 2, 8 + end_ms / PH_MOVE_RETRY_MS);
+        assert_int_equal(c->nodes[0]->starts, 3);
+        c->nodes[1]->lingers = false;
+        fake_down(fc_hub(c, 1), id, PH_EXIT_CODE, 0);
+        assert_int_equal(fc_wait(c, pin, end_ms == 100 ? 200 : PH_MOVE_RETRY_MS + 100), 0);
+        fc_destroy(c);
+    }
+}
+
+/* The new instance is tried at once, and then no more often than the first one was. */
+static void restart_ends_one_pause(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    fc_start_one(c, id);
+    c->nodes[0]->save_fails = "no room";
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(aborts(c), 1);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), SOON_MS), 0);
+    fc_run(c, 100);
+    assert_int_equal(aborts(c), 2);
+    fc_run(c, SOON_MS);
+    assert_int_equal(aborts(c), 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +352,9 @@ int main(void)
         cmocka_unit_test(refusal_holds_for_no_other_target),
         cmocka_unit_test(prepared_move_is_called_off_for_another_target),
         cmocka_unit_test(move_of_a_spread_child_is_called_off_when_it_may_stay),
+        cmocka_unit_test(replacement_or_restart_amid_a_move_causes_no_pause),
+        cmocka_unit_test(try_follows_the_end_of_the_last_standby_instance),
+        cmocka_unit_test(restart_ends_one_pause),
         cmocka_unit_test(move_to_a_replica_is_not_called_off),
         cmocka_unit_test(urgent_move_is_cold_after_a_late_standby),
         cmocka_unit_test(slow_save_after_a_late_standby_is_not_killed),
