@@ -3,6 +3,7 @@ add_library(ph_mesh STATIC
   link/mesh.c
   link/mesh_hello.c
   link/mesh_links.c
+  link/mesh_queue.c
   link/mesh_stream.c
   link/named_host.c
   link/wire.c

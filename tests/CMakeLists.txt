@@ -23,7 +23,8 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  unit/loop unit/mailbox unit/mesh_attachments unit/option_record contract/child_protocol)
+  unit/loop unit/mailbox unit/mesh_attachments unit/mesh_turns unit/option_record
+  contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -602,6 +603,7 @@ ph_test(unit mesh_aliases ph_simwire)
 ph_test(unit mesh_attachments ph_simwire)
 ph_test(unit mesh_full ph_simwire)
 ph_test(unit mesh_hostile ph_simwire)
+ph_test(unit mesh_turns ph_simwire)
 ph_test(unit discover ph_simwire ph_realnode)
 ph_test(unit links ph_simwire)
 ph_test(unit keys ph_ipc)

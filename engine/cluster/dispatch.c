@@ -52,7 +52,7 @@ void ph_cluster_dispatch(struct ph_hub *hub, const struct ph_event *event)
         ph_pack_uint(&frame, event->gated.priority);
         ph_pack_str(&frame, payload, strlen(payload));
         size_t bytes = frame.length;
-        ph_member_send(hub, member, PH_LINK_STREAM, &frame);
+        ph_member_send(hub, member, PH_LINK_MAIL, &frame);
         ph_congestion_sent(hub, member, bytes, 1);
     }
 }

@@ -108,6 +108,8 @@ void ph_member_flush(struct ph_hub *hub, struct ph_member *member, enum ph_hub_f
     if (batch->attachment)
         hub->ports.link->send_attached(hub->ports.context, member->info.peer, &frame,
                                        batch->attachment);
+    else if (type == PH_FRAME_MAIL || type == PH_FRAME_ANSWER)
+        ph_member_send(hub, member, PH_LINK_MAIL, &frame);
     else
         ph_member_send(hub, member, PH_LINK_STREAM, &frame);
     batch->attachment = NULL;

@@ -52,7 +52,8 @@ static bool has_room(struct ph_hub *hub, struct ph_member *target)
     uint64_t room = hub->ports.link->room(hub->ports.context, target->info.peer);
     if (room >= ROOM_WANTED)
         target->roomy_until = hub->snapshot.steps + 1;
-    if (room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : ROOM_WANTED))
+    uint64_t wanted = hub->cluster->leaving ? PH_ROOM_LEAVING : ROOM_WANTED;
+    if (room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : wanted))
         return true;
     hub->cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     return false;

@@ -2,17 +2,19 @@
  * Peers: the other nodes that this one has links to, as its hubs see them.
  *
  * A *peer* is one session with one run of another node's process. Its number is never used again.
- * Frames of the class STREAM arrive exactly once, complete and in order, up to PH_FRAME_BYTES_MAX.
- * Frames of the class HEARTBEAT may be lost, and do not wait behind the others. A session ends when
- * the peer is gone, when its process was restarted, or by ph_links_port.reset. Frames on their way
- * are then lost, and a new session is a new peer.
+ * A hub's frames of the class STREAM arrive exactly once, complete and in order, up to
+ * PH_FRAME_BYTES_MAX. Those of the class MAIL are in the same stream. They carry what users send,
+ * which does not wait for room, and must not take it from all other work for ever. Frames of the
+ * class HEARTBEAT may be lost, and do not wait behind the others. A session ends when the peer is
+ * gone, when its process was restarted, or by ph_links_port.reset. Frames on their way are then
+ * lost, and a new session is a new peer.
  */
 #ifndef PH_ENGINE_HUB_PEER_H
 #define PH_ENGINE_HUB_PEER_H
 
 #include <stdint.h>
 
-enum ph_link_class { PH_LINK_HEARTBEAT, PH_LINK_STREAM };
+enum ph_link_class { PH_LINK_HEARTBEAT, PH_LINK_STREAM, PH_LINK_MAIL };
 
 enum ph_peer_end {
     PH_PEER_REFUSED,  /* its process is gone: nothing listens at its endpoint */

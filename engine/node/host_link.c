@@ -29,7 +29,7 @@ static void link_send(void *context, uint64_t peer, enum ph_link_class class, st
     struct ph_held_frames *held = &host->held;
     held->bytes += frame->length;
     held->list[held->count++] = (struct ph_held_frame){peer, class, ph_text_take(frame)};
-    if (class != PH_LINK_STREAM || held->count == PH_HELD_FRAMES || held->bytes >= PH_HELD_BYTES)
+    if (class == PH_LINK_HEARTBEAT || held->count == PH_HELD_FRAMES || held->bytes >= PH_HELD_BYTES)
         send_held(host);
 }
 

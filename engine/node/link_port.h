@@ -21,8 +21,7 @@ struct ph_links_port {
      * is gone the frame is dropped. */
     void (*send)(void *context, uint64_t peer, const char *hub, enum ph_link_class,
                  struct ph_text *frame);
-    /* The number of bytes of class STREAM that may be queued to the peer now; 0: it is congested or
-     * gone. */
+    /* The bytes of class STREAM that may be queued to the peer now; 0: it is congested or gone. */
     uint64_t (*room)(void *context, uint64_t peer);
     /* The bytes that all hubs have queued to the peer; less while it has room. Lent bytes count
      * only for a moment. */

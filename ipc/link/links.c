@@ -190,7 +190,7 @@ static const struct ph_mesh_port mesh_port = {
 static void note_room_locked(struct ph_links *links, struct known_peer *known, bool all)
 {
     known->room = ph_mesh_room(links->mesh, known->peer.number);
-    if (all || !known->room)
+    if (all || ph_links_is_full(known))
         ph_mesh_stats(links->mesh, known->peer.number, &known->stats);
 }
 

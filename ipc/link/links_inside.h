@@ -40,6 +40,12 @@ struct known_peer {
     struct ph_mesh_stats stats;
 };
 
+/* Then its `stats` are always up to date. */
+static inline bool ph_links_is_full(const struct known_peer *known)
+{
+    return known->room <= PH_ROOM_FLOODED;
+}
+
 struct ph_links {
     /* Immutable after start. */
     struct ph_node *node;

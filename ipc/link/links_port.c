@@ -50,7 +50,7 @@ void ph_links_free_command(struct command *command)
 uint64_t ph_links_stream_bytes(const struct command *command)
 {
     uint64_t attached = command->attachment ? command->attachment->text.length : 0;
-    return command->class == PH_LINK_STREAM ? command->frame.length + attached : 0;
+    return command->class != PH_LINK_HEARTBEAT ? command->frame.length + attached : 0;
 }
 
 static void queue_send(struct ph_links *links, uint64_t peer, const char *hub,
@@ -113,7 +113,7 @@ static uint64_t port_backlog(void *context, uint64_t peer)
     pthread_mutex_lock(&links->lock);
     const struct known_peer *known = ph_links_find_locked(links, peer);
     uint64_t bytes = known ? known->pending_bytes : 0;
-    if (known && !known->room)
+    if (known && ph_links_is_full(known))
         bytes += known->stats.queued_bytes - known->stats.lent_bytes;
     pthread_mutex_unlock(&links->lock);
     return bytes;

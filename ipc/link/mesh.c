@@ -115,7 +115,7 @@ void ph_mesh_send(struct ph_mesh *mesh, uint64_t peer, const char *hub, enum ph_
         if (class == PH_LINK_HEARTBEAT)
             send_heartbeat(mesh, link, hub, frame);
         else
-            ph_mesh_stream_queue(mesh, link, hub, 0, frame);
+            ph_mesh_stream_queue(mesh, link, hub, 0, class, frame);
     }
     ph_text_fini(frame);
 }
@@ -135,17 +135,7 @@ void ph_mesh_send_attached(struct ph_mesh *mesh, uint64_t peer, const char *hub,
 uint64_t ph_mesh_room(const struct ph_mesh *mesh, uint64_t peer)
 {
     const struct ph_mesh_link *link = ph_mesh_link_by_number(mesh, peer);
-    if (!link || link->broken || link->parted)
-        return 0;
-    uint64_t most = 4 * mesh->setup.window_bytes;
-    if (most > mesh->setup.queue_bytes_max / 2)
-        most = mesh->setup.queue_bytes_max / 2;
-    uint64_t queued = link->out.queued_bytes, room = most > queued ? most - queued : 0;
-    uint64_t carried = link->out.window * PH_MESH_BACKLOG_MS / (link->out.rtt_ms + 1) + 1;
-    if (carried >= most || room <= PH_ROOM_BEHIND)
-        return room;
-    room = carried > queued ? (carried - queued) * most / carried : 0; /* a slow line */
-    return room > PH_ROOM_BEHIND ? room : PH_ROOM_BEHIND;
+    return !link || link->broken || link->parted ? 0 : ph_mesh_stream_room(mesh, &link->out);
 }
 
 /* ---- The end of sessions -------------------------------------------------------------------- */
@@ -366,7 +356,7 @@ bool ph_mesh_has_left(const struct ph_mesh *mesh)
 /* Sends the goodbye once the peer has acknowledged everything, or when the time is over. */
 static void part(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
-    if ((link->out.queue || link->out.sent) && mesh->now_ms < mesh->leave_by)
+    if ((link->out.queue.subqueues || link->out.sent) && mesh->now_ms < mesh->leave_by)
         return;
     ph_wire_begin(&mesh->scratch);
     struct ph_wire_header header = ph_mesh_header(mesh, link, PH_WIRE_GOODBYE);

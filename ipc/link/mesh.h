@@ -141,7 +141,8 @@ void ph_mesh_send(struct ph_mesh *, uint64_t peer, const char *hub, enum ph_link
 void ph_mesh_send_attached(struct ph_mesh *, uint64_t peer, const char *hub, struct ph_text *frame,
                            struct ph_loan *, uint64_t now_ms);
 /* Falls to 0 as the queue grows to four times `window_bytes`. On a slow line it falls faster, to
- * PH_ROOM_BEHIND when about 2 s of work are queued. */
+ * PH_ROOM_BEHIND when about 2 s of work are queued. Mail that has left less than PH_ROOM_FLOODED
+ * for 2 s no longer takes that much. */
 uint64_t ph_mesh_room(const struct ph_mesh *, uint64_t peer);
 void ph_mesh_reset(struct ph_mesh *, uint64_t peer, uint64_t now_ms);
 

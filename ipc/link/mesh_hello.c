@@ -429,7 +429,7 @@ static void send_nodes(struct ph_mesh *mesh, struct ph_mesh_link *to)
         ph_pack_str(&nodes, link->peer.name, strlen(link->peer.name));
         ph_pack_str(&nodes, link->peer.endpoint, strlen(link->peer.endpoint));
     }
-    ph_mesh_stream_queue(mesh, to, "", PH_WIRE_NODES, &nodes);
+    ph_mesh_stream_queue(mesh, to, "", PH_WIRE_NODES, PH_LINK_STREAM, &nodes);
 }
 
 /* Calls a node that was named by others, for `ms` at most, unless it is known. */

@@ -112,7 +112,6 @@ void ph_mesh_say_hello(struct ph_mesh *, struct ph_mesh_link *, bool asks);
 struct ph_mesh_sent *ph_mesh_sent_create(struct ph_mesh *);
 void ph_mesh_sent_destroy(struct ph_mesh *, struct ph_mesh_sent *);
 void ph_mesh_free_spares(struct ph_mesh *);
-void ph_mesh_message_destroy(struct ph_mesh_message *);
 
 /* The list of links. The functions that search it skip links that are `gone`. */
 struct ph_mesh_link *ph_mesh_link_create(struct ph_mesh *, const char *endpoint, const char *hint);

@@ -18,16 +18,8 @@ static void init_streams(struct ph_mesh *mesh, struct ph_mesh_link *link)
         .rtt_min_ms = UINT64_MAX,
         .rto_at = UINT64_MAX,
     };
-    link->out.queue_end = &link->out.queue;
     link->out.sent_end = &link->out.sent;
     link->in = (struct ph_mesh_in){.ack_at = UINT64_MAX};
-}
-
-void ph_mesh_message_destroy(struct ph_mesh_message *message)
-{
-    ph_text_fini(&message->bytes);
-    ph_loan_return(message->loan);
-    ph_free(message);
 }
 
 void ph_mesh_sent_destroy(struct ph_mesh *mesh, struct ph_mesh_sent *sent)
@@ -64,10 +56,7 @@ void ph_mesh_free_spares(struct ph_mesh *mesh)
 
 static void fini_streams(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
-    for (struct ph_mesh_message *message = link->out.queue, *next; message; message = next) {
-        next = message->next;
-        ph_mesh_message_destroy(message);
-    }
+    ph_mesh_queue_fini(&link->out.queue);
     for (struct ph_mesh_sent *sent = link->out.sent, *next; sent; sent = next) {
         next = sent->next;
         ph_mesh_sent_destroy(mesh, sent);

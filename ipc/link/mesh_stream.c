@@ -66,15 +66,14 @@ static bool may_queue(struct ph_mesh *mesh, const char *hub, size_t length)
 static void append_message(struct ph_mesh_out *out, struct ph_mesh_message *message,
                            const char *hub)
 {
-    message->hub_length = strlen(hub);
-    memcpy(message->hub, hub, message->hub_length);
-    *out->queue_end = message;
-    out->queue_end = &message->next;
+    ph_mesh_queue_put(&out->queue, hub, message);
     out->queued_bytes += bytes_of(message)->length + sizeof *message;
+    if (message->is_mail)
+        out->mail_bytes += message->bytes.length + sizeof *message;
 }
 
 void ph_mesh_stream_queue(struct ph_mesh *mesh, struct ph_mesh_link *link, const char *hub,
-                          unsigned flags, struct ph_text *bytes)
+                          unsigned flags, enum ph_link_class class, struct ph_text *bytes)
 {
     if (!may_queue(mesh, hub, bytes->length)) {
         ph_text_fini(bytes);
@@ -83,6 +82,7 @@ void ph_mesh_stream_queue(struct ph_mesh *mesh, struct ph_mesh_link *link, const
     struct ph_mesh_message *message = ph_alloc(sizeof *message);
     message->bytes = ph_text_take(bytes);
     message->flags = flags;
+    message->is_mail = class == PH_LINK_MAIL;
     append_message(&link->out, message, hub);
     link->stats.messages_out++;
     mesh->totals.messages_out++;
@@ -105,7 +105,40 @@ void ph_mesh_stream_queue_attached(struct ph_mesh *mesh, struct ph_mesh_link *li
     message->flags = PH_WIRE_ATTACHMENT;
     append_message(&link->out, message, hub);
     link->out.lent_bytes += attachment->text.length;
-    ph_mesh_stream_queue(mesh, link, hub, 0, bytes);
+    ph_mesh_stream_queue(mesh, link, hub, 0, PH_LINK_STREAM, bytes);
+}
+
+/* The room if so many bytes were queued. */
+static uint64_t room_beside(const struct ph_mesh *mesh, const struct ph_mesh_out *out,
+                            uint64_t queued)
+{
+    uint64_t limit = least(4 * mesh->setup.window_bytes, mesh->setup.queue_bytes_max / 2);
+    uint64_t room = limit > queued ? limit - queued : 0;
+    uint64_t carried = out->window * PH_MESH_BACKLOG_MS / (out->rtt_ms + 1) + 1;
+    if (carried >= limit || room <= PH_ROOM_BEHIND)
+        return room;
+    room = carried > queued ? (carried - queued) * limit / carried : 0; /* a slow line */
+    return most(room, PH_ROOM_BEHIND);
+}
+
+static void note_flood(const struct ph_mesh *mesh, struct ph_mesh_out *out)
+{
+    if (!out->mail_bytes || room_beside(mesh, out, out->queued_bytes) >= PH_ROOM_FLOODED)
+        out->flooded_ms = 0;
+    else if (!out->flooded_ms)
+        out->flooded_ms = mesh->now_ms;
+}
+
+/* A burst of mail is waited for, but a flood need never end. The last sixteenth of the queue is
+ * left to frames that cannot wait. */
+uint64_t ph_mesh_stream_room(const struct ph_mesh *mesh, const struct ph_mesh_out *out)
+{
+    uint64_t room = room_beside(mesh, out, out->queued_bytes);
+    bool lasts = out->flooded_ms && mesh->now_ms >= out->flooded_ms + PH_MESH_BACKLOG_MS;
+    if (!lasts || out->queued_bytes - out->lent_bytes > mesh->setup.queue_bytes_max / 16 * 15)
+        return room;
+    return most(
+        room, least(room_beside(mesh, out, out->queued_bytes - out->mail_bytes), PH_ROOM_FLOODED));
 }
 
 static void transmit_sent(struct ph_mesh *mesh, struct ph_mesh_link *link,
@@ -126,7 +159,8 @@ static void transmit_sent(struct ph_mesh *mesh, struct ph_mesh_link *link,
 /* Appends the next piece of the first queued message. False: the frame is full. */
 static bool append_piece(const struct ph_mesh *mesh, struct ph_mesh_out *out, struct ph_text *frame)
 {
-    struct ph_mesh_message *message = out->queue;
+    const struct ph_mesh_subqueue *subqueue = out->queue.subqueues;
+    struct ph_mesh_message *message = subqueue->first;
     size_t taken = frame->length - PH_WIRE_HEADER + PH_WIRE_RECORD_OVERHEAD;
     const struct ph_text *bytes = bytes_of(message);
     size_t left = bytes->length - message->at;
@@ -137,8 +171,8 @@ static bool append_piece(const struct ph_mesh *mesh, struct ph_mesh_out *out, st
     struct ph_wire_record record = {
         .flags = message->flags | (message->at ? 0 : PH_WIRE_FIRST) |
                  (length == left ? PH_WIRE_LAST : 0),
-        .hub = message->hub,
-        .hub_length = message->hub_length,
+        .hub = subqueue->hub,
+        .hub_length = subqueue->hub_length,
         .total = bytes->length,
         .bytes = ph_text_str(bytes) + message->at,
         .length = length,
@@ -150,14 +184,11 @@ static bool append_piece(const struct ph_mesh *mesh, struct ph_mesh_out *out, st
     }
     ph_wire_put_record(frame, &record);
     message->at += length;
-    out->queued_bytes -= length;
-    if (length == left) {
-        out->queued_bytes -= sizeof *message;
-        out->queue = message->next;
-        if (!out->queue)
-            out->queue_end = &out->queue;
-        ph_mesh_message_destroy(message);
-    }
+    size_t gone = length + (length == left ? sizeof *message : 0);
+    out->queued_bytes -= gone;
+    out->mail_bytes -= message->is_mail ? gone : 0;
+    if (length == left)
+        ph_mesh_queue_pop(&out->queue);
     return true;
 }
 
@@ -166,7 +197,7 @@ static struct ph_mesh_sent *cut_frame(struct ph_mesh *mesh, struct ph_mesh_link 
     struct ph_mesh_out *out = &link->out;
     struct ph_mesh_sent *sent = ph_mesh_sent_create(mesh);
     ph_wire_begin(&sent->frame);
-    while (out->queue && append_piece(mesh, out, &sent->frame))
+    while (out->queue.subqueues && append_piece(mesh, out, &sent->frame))
         continue;
     sent->sequence = ++out->sequence;
     out->queued_bytes += sent->frame.length;
@@ -187,10 +218,10 @@ static uint64_t window_left(const struct ph_mesh_out *out)
 static bool may_send(const struct ph_mesh *mesh, const struct ph_mesh_out *out)
 {
     if (out->wire_bytes == 0)
-        return out->cursor || out->queue;
+        return out->cursor || out->queue.subqueues;
     if (out->cursor)
         return window_left(out) >= out->cursor->frame.length;
-    return out->queue && out->frames < PH_MESH_FRAMES_MAX &&
+    return out->queue.subqueues && out->frames < PH_MESH_FRAMES_MAX &&
            window_left(out) >= least(out->queued_bytes, frame_bytes(mesh, out)) + PH_WIRE_HEADER;
 }
 
@@ -445,6 +476,7 @@ void ph_mesh_stream_tick(struct ph_mesh *mesh, struct ph_mesh_link *link)
         out->rto_ms = least(2 * out->rto_ms, PH_MESH_RTO_MAX_MS);
     }
     pump(mesh, link);
+    note_flood(mesh, out);
     if (link->in.ack_at <= mesh->now_ms) {
         ph_wire_begin(&mesh->scratch);
         struct ph_wire_header header = ph_mesh_header(mesh, link, PH_WIRE_ACK);

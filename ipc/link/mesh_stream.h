@@ -3,6 +3,7 @@
 #define PH_IPC_LINK_MESH_STREAM_H
 
 #include "ipc/link/mesh.h"
+#include "ipc/link/mesh_queue.h"
 #include "ipc/link/wire.h"
 
 struct ph_mesh_link;
@@ -17,25 +18,16 @@ struct ph_mesh_sent {
     struct ph_text frame;
 };
 
-struct ph_mesh_message {
-    struct ph_mesh_message *next;
-    struct ph_text bytes;
-    struct ph_loan *loan; /* an attachment has this instead of `bytes` */
-    size_t at;            /* bytes that are in frames already */
-    uint64_t checksum;    /* of an attachment, so far */
-    unsigned flags;
-    size_t hub_length;
-    char hub[PH_NAME_MAX + 1];
-};
-
 /* The sending and the receiving side of a session. */
 struct ph_mesh_out {
-    struct ph_mesh_message *queue, **queue_end;
+    struct ph_mesh_queue queue;
     struct ph_mesh_sent *sent, **sent_end; /* not acknowledged, in order of their sequences */
     struct ph_mesh_sent *cursor;           /* next frame to send again; NULL: none */
     uint64_t sequence, acked;              /* last one used; last one acknowledged */
     uint64_t queued_bytes, wire_bytes, frames;
     uint64_t lent_bytes; /* those of the queued ones that lie in attachments */
+    uint64_t mail_bytes; /* those in messages of the class MAIL that are in no frame yet */
+    uint64_t flooded_ms; /* since when mail has left little room; 0: it has not */
     /* Bytes that may be in flight: by the congestion control, and by the peer's own limit. */
     uint64_t window, credit;
     uint64_t used_ms; /* when half of the window was last in flight */
@@ -60,9 +52,10 @@ struct ph_mesh_in {
 };
 
 void ph_mesh_stream_queue(struct ph_mesh *, struct ph_mesh_link *, const char *hub, unsigned flags,
-                          struct ph_text *bytes);
+                          enum ph_link_class, struct ph_text *bytes);
 void ph_mesh_stream_queue_attached(struct ph_mesh *, struct ph_mesh_link *, const char *hub,
                                    struct ph_text *bytes, struct ph_loan *);
+uint64_t ph_mesh_stream_room(const struct ph_mesh *, const struct ph_mesh_out *); /* see mesh.h */
 /* Frames and acknowledgements were lost with the last connection. The next tick sends them again,
  * since the time-out may have grown to seconds meanwhile. */
 void ph_mesh_stream_reconnected(struct ph_mesh *, struct ph_mesh_link *);

@@ -102,6 +102,46 @@ static void messages_count_like_events(void **state)
     assert_int_equal(fc_heard(c, "a", "text"), 120);
 }
 
+/* The link tells them from the frames that wait for its room. */
+static void messages_events_and_replies_go_as_mail(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned mail[2] = {0};
+    fc_start(c, 0, "a");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 2000), 0);
+    fc_settle(c);
+    c->pipes[1][0].stream_ms = LATE_MS;
+    fc_call(c, 0, "a", "text");
+    flood(c, 1);
+    fake_start(fc_hub(c, 0), "b", "");
+    for (unsigned from = 0; from < 2; from++) {
+        fc_run(c, from ? LATE_MS : 10);
+        for (const struct fc_frame *at = c->pipes[from][!from].first; at; at = at->next)
+            mail[from] += at->class == PH_LINK_MAIL;
+    }
+    assert_int_equal(mail[0], 2);
+    assert_in_range(mail[1], 1, 2); /* the answer to a probe may follow the reply */
+}
+
+/* A flood makes each pause longer, so few children move at a time. But what is left at the end of
+ * shutdown.timeout would lose its state. */
+static void only_a_leaving_node_moves_many_behind_a_flood(void **state)
+{
+    (void)state;
+    for (unsigned leaves = 0; leaves < 2; leaves++) {
+        struct fake_cluster *c = fc_create_settled(2, "");
+        fc_start(c, 0, "a-[1..200]");
+        fc_settle(c);
+        c->pipes[0][1].flooded = true;
+        c->pipes[1][0].stream_ms = 100;
+        struct ph_op *op = leaves ? fc_leave(c, 0) : fc_drain(c, 0, "n1", true);
+        fc_run(c, 50);
+        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, leaves ? 64 : 32);
+        assert_int_equal(fc_wait(c, op, 2000), 0);
+        fc_destroy(c);
+    }
+}
+
 enum { BYTES = 256 << 10, COUNT = 400, ROOM = 32 << 20 };
 
 /* COUNT messages wait on n1 for a child that moves to n2. Returns the move. */
@@ -316,6 +356,8 @@ int main(void)
         CONGESTION_TEST(prompt_reader_is_never_congested),
         CONGESTION_TEST(congestion_is_published_at_once),
         CONGESTION_TEST(messages_count_like_events),
+        CONGESTION_TEST(messages_events_and_replies_go_as_mail),
+        cmocka_unit_test(only_a_leaving_node_moves_many_behind_a_flood),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
         CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),

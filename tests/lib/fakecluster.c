@@ -200,7 +200,7 @@ static uint64_t port_room(void *context, uint64_t peer)
     if (!pipe || pipe->full || (pipe->narrow && !cluster->turns))
         return 0;
     cluster->turns -= pipe->narrow;
-    return pipe->behind ? PH_ROOM_BEHIND : UINT64_MAX;
+    return pipe->behind ? PH_ROOM_BEHIND : pipe->flooded ? PH_ROOM_FLOODED : UINT64_MAX;
 }
 
 /* The own end is gone; the other one hears of it with the next session. */

@@ -79,9 +79,9 @@ struct fc_pipe {
     uint64_t late_ms;       /* on top of the usual millisecond, … */
     uint64_t stream_ms; /* … and what streams are late on top of that: heartbeats overtake them */
     bool linked;        /* a new session begins when there is none */
-    bool cut, behind;   /* behind: its room is PH_ROOM_BEHIND */
-    bool full;          /* it says that it has no room: rows, moves and merges wait */
-    bool narrow;        /* the same, except in the cluster's `turns`: see narrow.h */
+    bool cut, behind, flooded; /* its room is PH_ROOM_BEHIND; PH_ROOM_FLOODED */
+    bool full;                 /* it says that it has no room: rows, moves and merges wait */
+    bool narrow;               /* the same, except in the cluster's `turns`: see narrow.h */
     struct fc_frame *first, **last;
 };
 
