@@ -137,7 +137,7 @@ static bool may_have(struct ph_hub *hub, const bool *keep)
  *   in the view, reachable, handing over its children   leaving
  *   in the view, reachable                              up
  *   in the view, silent                                 suspect
- *   said goodbye                                        left
+ *   said goodbye, or ended and never ran this hub       left
  *   linked, and heard from within dead-after            joining
  *   otherwise                                           down
  */
@@ -149,7 +149,7 @@ static enum ph_member_state state_of(const struct ph_hub *hub, const struct ph_m
         return member->leaving ? PH_MEMBER_LEAVING : PH_MEMBER_UP;
     if (member->info.in_view)
         return PH_MEMBER_SUSPECT;
-    if (member->left)
+    if (member->left || (member->gone && !member->info.generation && !member->info.peer))
         return PH_MEMBER_LEFT;
     if (member->info.peer && !member->gone &&
         hub->now_ms - member->heard_ms < cluster->dead_after_ms)

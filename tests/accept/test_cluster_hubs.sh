@@ -57,6 +57,19 @@ on n1 'use shop' nodes
 json '{n["name"]: n["state"] for n in v[1]} == {"n1": "up", "n2": "up", "n3": "up", "n4": "no-hub"}'
 json 'all(n["since"] > "2" and n["uptime_ms"] < 600000 for n in v[1])'
 
+# lists NODE COUNT: so many nodes are in `nodes` of the hub shop.
+lists()
+{
+    [[ $(at "$1" --hub shop -o tsv -e nodes | wc -l) == "$2" ]]
+}
+
+rule "a node without the hub is not lost to it when it ends"
+start_node n5
+eventually 20 lists n1 5
+node_end n5
+eventually 20 lists n1 4
+settled n1 n2 n3 n4
+
 rule "two hubs know nothing of each other's children"
 on n2 'start s-1 module=kv' 'count' 'use shop' 'count' 'call s-1 get'
 json 'v[1]["count"] == 1 and v[3]["count"] == 90 and v[4]["reply"] == "3"'
