@@ -64,6 +64,9 @@ static void peer_down(struct ph_hub *hub, uint64_t peer, enum ph_peer_end why)
     struct ph_member *member = ph_member_by_peer(hub->cluster, peer);
     if (!member)
         return;
+    if (why == PH_PEER_LOST && member->connected && member->info.in_view)
+        ph_hub_record(hub, "session_lost", "", 0, "%s: messages in transit are lost",
+                      member->info.name);
     member->info.peer = 0;
     member->connected = false;
     ph_sync_end(member);

@@ -51,6 +51,20 @@ static void broken_session_is_no_death(void **state)
     fc_assert_listed_everywhere(c, "a-[1..30]");
 }
 
+/* Nothing else would tell that messages are lost. A death has its own event. */
+static void broken_session_is_told(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_break(c, 0, 1);
+    fc_settle(c);
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    for (unsigned node = 0; node < 2; node++)
+        assert_int_equal(fake_count_records(fc_hub(c, node), "session_lost"), 1);
+    assert_string_equal(fake_last(fc_hub(c, 0), "session_lost", "")->text,
+                        "n2: messages in transit are lost");
+}
+
 /* The lease that a member gave in the former session lasts while the next one begins. */
 static void broken_session_fences_nobody(void **state)
 {
@@ -342,6 +356,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SESSION_TEST(broken_session_is_no_death),
+        SESSION_TEST(broken_session_is_told),
         cmocka_unit_test(broken_session_fences_nobody),
         cmocka_unit_test(new_sessions_renew_no_lease),
         SESSION_TEST(slow_new_session_drives_nobody_out),

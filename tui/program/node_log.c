@@ -119,6 +119,7 @@ static const struct row rows[] = {
      .said = " drops a request: ",
      .always = true,
      .alike = true},
+    {.type = "session_lost", .level = PH_LOG_WARNING, .said = " has lost its session with node "},
     {.type = "shutdown_late", .level = PH_LOG_ERROR, .said = " did not end in time: "},
     {.type = "socket_failed",
      .level = PH_LOG_WARNING,
