@@ -43,7 +43,9 @@ static uint64_t load_of(const struct ph_hub *hub, const struct ph_member *member
 static void judge(struct ph_hub *hub, struct ph_member *member)
 {
     uint64_t limit = hub->cluster->mail.unread_max, load = load_of(hub, member);
-    member->unread.severe = load >= limit + limit / 8;
+    bool severe = load >= (member->unread.severe ? limit : limit + limit / 8);
+    member->unread.eased |= member->unread.severe && !severe;
+    member->unread.severe = severe;
     if (member->info.congested)
         limit -= limit / 4;
     bool congested = load >= limit;
@@ -86,4 +88,11 @@ void ph_congestion_review(struct ph_hub *hub, struct ph_member *member)
     if (member->info.congested &&
         hub->now_ms >= member->unread.probed_ms + hub->cluster->heartbeat_ms)
         probe(hub, member);
+}
+
+bool ph_congestion_has_eased(struct ph_unread *unread)
+{
+    bool eased = unread->eased;
+    unread->eased = false;
+    return eased;
 }

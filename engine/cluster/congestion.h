@@ -5,7 +5,8 @@
  * not read yet, wherever that lies: on the link, or in the member's queue. At the limit the member
  * is *congested*, and the API refuses more for it until a quarter has been read. Nothing is held
  * back here, since moves, stops and goodbyes rely on the order of the stream. But messages that
- * have waited for their child pass no API, and wait on while the congestion is *severe*.
+ * have passed the API before may be more than the link holds: they have waited for their child, or
+ * in the hub's queue. They wait with their child's entry while the congestion is *severe*.
  *
  * The member tells how far it has read by its answer to a *probe*: a flush request (flush.c) whose
  * token is a position in the stream. Nodes of every version answer that.
@@ -30,7 +31,8 @@ struct ph_unread {
     uint64_t sent, probed, read;
     uint64_t probed_ms;
     uint32_t session; /* in which `read` was set */
-    bool severe;      /* the limit is exceeded by an eighth */
+    bool severe;      /* the limit was exceeded by an eighth, and still is exceeded */
+    bool eased;       /* that has ended */
 };
 
 /* A frame with so many messages or events has been sent. */
@@ -39,5 +41,7 @@ void ph_congestion_sent(struct ph_hub *, struct ph_member *, size_t bytes, uint3
 void ph_congestion_answered(struct ph_hub *, struct ph_member *, uint64_t token);
 /* After a batch of steps: a congestion ends with its session, and a lost probe is repeated. */
 void ph_congestion_review(struct ph_hub *, struct ph_member *);
+/* Has it ceased to be severe since the last call? */
+bool ph_congestion_has_eased(struct ph_unread *);
 
 #endif

@@ -155,7 +155,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     ph_departures_answer(hub, member, named); /* behind the hello, since it needs the session */
     if (first) {
         ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
-        ph_mail_linked(hub);
+        ph_mail_go_on(hub);
         ph_moves_review(hub);
     }
 }

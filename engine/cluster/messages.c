@@ -316,12 +316,8 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_routed_message message;
     for (unsigned left = ph_hub_slice(hub, OUT_AT_A_TIME); left && mail->waiting.first; left--) {
         enum way way = way_of(hub, entry, &to);
-        if (way == WAY_NONE)
+        if (way == WAY_NONE || (way == WAY_AWAY && to->unread.severe))
             return false;
-        if (way == WAY_AWAY && to->unread.severe) {
-            look_again(hub, hub->cluster->heartbeat_ms);
-            return false;
-        }
         if (way == WAY_AWAY && to->mail.records.length >= OUT_BYTES)
             return true;
         ph_routed_messages_take(&mail->waiting, &message);
@@ -370,7 +366,7 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         behind = true; /* the nodes that forwarded it do not know yet where the child is */
         look_again(hub, hub->cluster->heartbeat_ms);
     }
-    if (way == WAY_NONE || behind)
+    if (way == WAY_NONE || behind || (way == WAY_AWAY && to->unread.severe))
         keep_waiting(hub, entry, message);
     else if (way == WAY_HERE)
         receive(hub, entry, message);
@@ -380,7 +376,7 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         set_route(hub, entry);
 }
 
-void ph_mail_linked(struct ph_hub *hub)
+void ph_mail_go_on(struct ph_hub *hub)
 {
     for (struct ph_mail *mail = hub->cluster->mail.mails; mail; mail = mail->next)
         if (mail->waiting.first)

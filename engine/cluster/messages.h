@@ -147,7 +147,7 @@ void ph_mail_move_unread(struct ph_routed_messages *to, struct ph_routed_message
 void ph_mail_put_unread(struct ph_hub *, struct ph_child *, struct ph_routed_messages *);
 void ph_mail_disown(struct ph_routed_messages *);
 
-void ph_mail_linked(struct ph_hub *); /* a member is linked: sends what waits */
+void ph_mail_go_on(struct ph_hub *); /* a member is linked, or has room again: sends what waits */
 void ph_mail_drop(struct ph_hub *, struct ph_entry *, int code, const char *why); /* all of them */
 void ph_mail_lost(struct ph_hub *, uint16_t member);
 void ph_mail_end(struct ph_hub *); /* of the hub: messages and calls that wait fail */

@@ -40,6 +40,8 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
     if (messages)
         ph_congestion_sent(hub, member, mail_bytes, messages);
     ph_congestion_review(hub, member);
+    if (ph_congestion_has_eased(&member->unread))
+        ph_mail_go_on(hub); /* at once, so that the API accepts none before these are out */
 }
 
 void ph_cluster_flush(struct ph_hub *hub)

@@ -144,10 +144,19 @@ static void only_a_leaving_node_moves_many_behind_a_flood(void **state)
 
 enum { BYTES = 256 << 10, COUNT = 400, ROOM = 32 << 20 };
 
+static void send_many(struct fake_cluster *c, const char *id)
+{
+    static char text[BYTES];
+    memset(text, '.', BYTES - 1);
+    for (unsigned i = 0; i < COUNT; i++) {
+        text[0] = (char)('a' + i % 26);
+        fc_send(c, 0, id, text);
+    }
+}
+
 /* COUNT messages wait on n1 for a child that moves to n2. Returns the move. */
 static struct ph_op *move_with_waiting_messages(struct fake_cluster *c, uint64_t limit)
 {
-    static char text[BYTES];
     char id[16];
     fc_hub(c, 0)->hub.cluster->mail.unread_max = limit;
     fc_start_one(c, id);
@@ -155,30 +164,44 @@ static struct ph_op *move_with_waiting_messages(struct fake_cluster *c, uint64_t
     for (unsigned ms = 0; ms < 10 * LATE_MS && fake_state(fc_hub(c, 0), id) != PH_STATE_MOVING;
          ms++)
         fc_run(c, 1);
-    memset(text, '.', BYTES - 1);
-    for (unsigned i = 0; i < COUNT; i++) {
-        text[0] = (char)('a' + i % 26);
-        fc_send(c, 0, id, text);
-    }
+    send_many(c, id);
     return move;
+}
+
+/* All arrive in order, and the link is kept busy until then: otherwise the API would accept more
+ * than goes out. */
+static void assert_link_does_not_overflow(struct fake_cluster *c)
+{
+    const struct ph_unread *unread = &ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->unread;
+    for (unsigned ms = 0; ms < 6 * LATE_MS; ms++) {
+        fc_run(c, 1);
+        assert_in_range(unread->sent - unread->read, 0, ROOM);
+    }
+    assert_int_equal(c->nodes[1]->heard_count, COUNT);
+    for (unsigned i = 0; i < COUNT; i++)
+        assert_int_equal(c->nodes[1]->heard[i].text[0], 'a' + i % 26);
 }
 
 /* They have passed the API before it was known that they would need the link. */
 static void waiting_messages_do_not_overflow_the_link(void **state)
 {
     struct fake_cluster *c = *state;
-    const struct ph_unread *unread = &ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->unread;
     struct ph_op *move = move_with_waiting_messages(c, ROOM - ROOM / 4);
     fc_run(c, 10);
-    assert_int_equal(unread->sent, 0);
-    for (unsigned ms = 0; ms < 20 * LATE_MS; ms++) {
-        fc_run(c, 1);
-        assert_in_range(unread->sent - unread->read, 0, ROOM);
-    }
+    assert_int_equal(ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->unread.sent, 0);
+    assert_link_does_not_overflow(c);
     assert_int_equal(fake_code(move), 0);
-    assert_int_equal(c->nodes[1]->heard_count, COUNT);
-    for (unsigned i = 0; i < COUNT; i++)
-        assert_int_equal(c->nodes[1]->heard[i].text[0], 'a' + i % 26);
+}
+
+/* They have passed the API before the hub has seen the first one. */
+static void burst_of_messages_does_not_overflow_the_link(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_hub(c, 0)->hub.cluster->mail.unread_max = ROOM - ROOM / 4;
+    fc_start(c, 0, "a");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 2000), 0);
+    send_many(c, "a");
+    assert_link_does_not_overflow(c);
 }
 
 /* They go out behind its first flush, and for longer than dead-after. */
@@ -359,6 +382,7 @@ int main(void)
         CONGESTION_TEST(messages_events_and_replies_go_as_mail),
         cmocka_unit_test(only_a_leaving_node_moves_many_behind_a_flood),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
+        CONGESTION_TEST(burst_of_messages_does_not_overflow_the_link),
         CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
         CONGESTION_TEST(lost_probes_are_repeated),
