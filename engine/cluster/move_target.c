@@ -396,10 +396,20 @@ static bool accept_state(struct ph_hub *hub, struct ph_member *member, const str
     return false;
 }
 
+/* A source of protocol 1 cannot say that no node runs the child. If it leaves, it would offer the
+ * child here until its time is up, and then drop the state. */
+static bool is_left_unsaid(const struct ph_member *source, const struct ph_entry *entry)
+{
+    return source->protocol < PH_PROTOCOL_EXTRAS && source->leaving && entry &&
+           ph_fit_refusal(entry);
+}
+
 static void take(struct ph_hub *hub, struct ph_member *member, struct offer *offer,
                  struct ph_entry *entry)
 {
     struct ph_text state = PH_TEXT_INIT;
+    if (is_left_unsaid(member, entry))
+        offer->left = offer->handed_on = true;
     if (!accept_state(hub, member, offer, entry, &state))
         return;
     struct ph_transfer *move = is_ours(entry, member, offer)

@@ -74,6 +74,25 @@ static void keeper_is_asked_again_at_the_end(void **state)
     fc_destroy(c);
 }
 
+/* A source of protocol 1 knows of no keeper, and offers the child to its owner without end. */
+static void state_from_an_old_node_that_ends_is_kept(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", "args=program");
+    c->protocols[SOURCE] = 1;
+    fc_break(c, SOURCE, TARGET);
+    fc_settle(c);
+    c->nodes[TARGET]->fails_all = true;
+    fc_pin(c, SOURCE, "a", "n2");
+    fc_run(c, 3000);
+    assert_int_equal(fc_where(c, "a"), SOURCE);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, SOURCE)), 1000), 0);
+    c->nodes[TARGET]->fails_all = false;
+    fc_run(c, 60000);
+    assert_string_equal(fc_state(c, "a"), "born n1 n1 n1 n2");
+    fc_destroy(c);
+}
+
 /* A failed start on the keeper would be the end of it. */
 static void leave_is_refused_for_a_temporary_child(void **state)
 {
@@ -191,6 +210,7 @@ int main(void)
         cmocka_unit_test(end_hurries_a_slow_leave),
         cmocka_unit_test(loss_at_the_keeper_is_told),
         cmocka_unit_test(keeper_is_asked_again_at_the_end),
+        cmocka_unit_test(state_from_an_old_node_that_ends_is_kept),
         cmocka_unit_test(leave_is_refused_for_a_temporary_child),
         cmocka_unit_test(leave_is_refused_if_a_save_hangs),
         cmocka_unit_test(late_handover_is_told),
