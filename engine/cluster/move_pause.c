@@ -90,9 +90,8 @@ static uint64_t pause_ms(struct ph_hub *hub, const struct ph_transfer *move)
 
 void ph_move_pause_failed(struct ph_hub *hub, const struct ph_transfer *move)
 {
-    uint64_t ms = pause_ms(hub, move);
-    struct ph_rare *rare = begin(hub, move, ms, move->too_large || move->unsaved);
-    if (ms <= STANDBY_END_MS || !meets_old_standby(hub, move))
+    struct ph_rare *rare = begin(hub, move, pause_ms(hub, move), move->too_large || move->unsaved);
+    if (!meets_old_standby(hub, move))
         rare->called_off_ms = hub->now_ms;
     rare->failed_at = (uint8_t)urgency_of(hub);
     if (move->refused)

@@ -281,6 +281,7 @@ static uint64_t time_with_request(const char *options, bool restarts, unsigned a
     uint64_t took_ms = c->now_ms - began_ms;
     fc_settle(c);
     assert_int_equal(fc_where(c, id), 1);
+    assert_in_range(aborts(c), 0, 1);
     fc_destroy(c);
     return took_ms;
 }
@@ -323,13 +324,14 @@ static void try_follows_the_end_of_the_last_standby_instance(void **state)
     }
 }
 
-/* The new instance is tried at once, and then no more often than the first one was. */
+/* The new instance is tried at once. A restart before the failure ends no pause. */
 static void restart_ends_one_pause(void **state)
 {
     char id[16];
     (void)state;
     struct fake_cluster *c = fc_create_settled(2, "migration=hot");
     fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), SOON_MS), 0);
     c->nodes[0]->save_fails = "no room";
     fc_pin(c, 0, id, "n2");
     fc_run(c, 100);
@@ -339,6 +341,26 @@ static void restart_ends_one_pause(void **state)
     assert_int_equal(aborts(c), 2);
     fc_run(c, SOON_MS);
     assert_int_equal(aborts(c), 2);
+    fc_destroy(c);
+}
+
+/* Only `migrations retry` or a stop ends that. */
+static void restart_does_not_undo_an_abort(void **state)
+{
+    char id[16];
+    const char *why;
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    struct fake_hub *source = fc_hub(c, 0);
+    fc_start_one(c, id);
+    c->pipes[1][0].stream_ms = 100;
+    fc_drain(c, 0, "n1", true);
+    fc_run(c, 50);
+    assert_int_equal(ph_cluster_retry_or_abort(&source->hub, fake_child(source, id), true, &why),
+                     0);
+    assert_int_equal(fc_wait(c, fake_restart(source, id), SOON_MS), 0);
+    fc_run(c, 10000);
+    assert_int_equal(fc_where(c, id), 0);
     fc_destroy(c);
 }
 
@@ -355,6 +377,7 @@ int main(void)
         cmocka_unit_test(replacement_or_restart_amid_a_move_causes_no_pause),
         cmocka_unit_test(try_follows_the_end_of_the_last_standby_instance),
         cmocka_unit_test(restart_ends_one_pause),
+        cmocka_unit_test(restart_does_not_undo_an_abort),
         cmocka_unit_test(move_to_a_replica_is_not_called_off),
         cmocka_unit_test(urgent_move_is_cold_after_a_late_standby),
         cmocka_unit_test(slow_save_after_a_late_standby_is_not_killed),

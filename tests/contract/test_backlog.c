@@ -248,7 +248,14 @@ static bool link_is_full(void *peer)
     return stats.queued_bytes >= 32 << 20;
 }
 
-/* Frames of another hub fill the link, long before this one has sent its own share. */
+static bool link_has_room(void *peer)
+{
+    const struct ph_links_port_binding *links = &source.node->links;
+    return links->port->room(links->context, *(uint64_t *)peer) > 0;
+}
+
+/* Mail of another hub fills the link, long before this one has sent its own share. The room that a
+ * lasting flood leaves is not for more mail. */
 static void backlog_of_another_hub_counts(void **state)
 {
     (void)state;
@@ -261,9 +268,10 @@ static void backlog_of_another_hub_counts(void **state)
     for (unsigned i = 0; i < 32; i++) {
         struct ph_text frame = PH_TEXT_INIT;
         ph_text_append(&frame, megabyte, sizeof megabyte);
-        links->port->send(links->context, peer, "other", PH_LINK_STREAM, &frame);
+        links->port->send(links->context, peer, "other", PH_LINK_MAIL, &frame);
     }
     assert_true(eventually(link_is_full, &peer, REAL_SOON_MS));
+    assert_true(eventually(link_has_room, &peer, REAL_SOON_MS));
     for (; accepted < 1000 && !ph_dispatch(source.hub, "flood", "", NULL, &op, NULL); accepted++)
         assert_int_equal(real_finish(op), 0);
     ph_loop_wire_cut(wire, "loop://a", "loop://b", false);
