@@ -26,7 +26,7 @@ hold again 16998 "$hub" fixed_work again 2000
 hold move 23606 "$hub" fixed_work move 2000
 hold hot 27742 "$hub" fixed_work hot 2000
 hold each 25305 "$hub" fixed_work each 2000
-hold dispatch 2554 "$hub" fixed_work dispatch 2000
+hold dispatch 2416 "$hub" fixed_work dispatch 2000
 hold tick 4155 "$hub" fixed_work tick 100
 hold answer 713 ph_cluster_read_answer fixed_work call 100000
 hold message 367 run fixed_messages 50000
