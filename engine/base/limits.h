@@ -87,8 +87,9 @@ enum {
     PH_HISTORY_CHUNK_BYTES = 64 * 1024,
     PH_HISTORY_CHUNKS = 64, /* 4 MiB of event records for each hub */
 
-    /* The room of a link that only a lasting flood of messages fills; a node that leaves makes
-     * full use of it. */
+    PH_BACKLOG_FLOOD = 16 * 1024 * 1024, /* so many queued bytes hold back moves that can wait */
+    /* The room of a link that only a lasting flood of messages fills. It is for rows, streamed
+     * states and the moves of a node that leaves. */
     PH_ROOM_FLOODED = 960 * 1024,
     PH_ROOM_LEAVING = 832 * 1024,
     /* The room of a link that is only behind in time. What can wait asks for more. Rows and merges

@@ -44,16 +44,27 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     return true;
 }
 
+/* A child would be paused until the whole flood has been read, and its unread messages could
+ * overflow the link. Only the loss of its state is worse, at the end of shutdown.timeout. */
+static bool waits_for_flood(const struct ph_hub *hub, const struct ph_member *target)
+{
+    return !hub->cluster->leaving && hub->ports.link->backlog &&
+           hub->ports.link->backlog(hub->ports.context, target->info.peer) >= PH_BACKLOG_FLOOD;
+}
+
 /* The link is asked once in a step, since frames leave only at its end. */
 static bool has_room(struct ph_hub *hub, struct ph_member *target)
 {
     if (target->roomy_until > hub->snapshot.steps)
         return true;
     uint64_t room = hub->ports.link->room(hub->ports.context, target->info.peer);
-    if (room >= ROOM_WANTED)
+    if (room >= ROOM_WANTED) {
         target->roomy_until = hub->snapshot.steps + 1;
+        return true;
+    }
     uint64_t wanted = hub->cluster->leaving ? PH_ROOM_LEAVING : ROOM_WANTED;
-    if (room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : wanted))
+    if (room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : wanted) &&
+        !waits_for_flood(hub, target))
         return true;
     hub->cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     return false;

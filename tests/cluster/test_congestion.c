@@ -123,9 +123,9 @@ static void messages_events_and_replies_go_as_mail(void **state)
     assert_in_range(mail[1], 1, 2); /* the answer to a probe may follow the reply */
 }
 
-/* A flood makes each pause longer, so few children move at a time. But what is left at the end of
- * shutdown.timeout would lose its state. */
-static void only_a_leaving_node_moves_many_behind_a_flood(void **state)
+/* A child would be paused for the whole backlog. But what is left at the end of shutdown.timeout
+ * would lose its state. */
+static void only_a_leaving_node_moves_behind_a_flood(void **state)
 {
     (void)state;
     for (unsigned leaves = 0; leaves < 2; leaves++) {
@@ -136,7 +136,8 @@ static void only_a_leaving_node_moves_many_behind_a_flood(void **state)
         c->pipes[1][0].stream_ms = 100;
         struct ph_op *op = leaves ? fc_leave(c, 0) : fc_drain(c, 0, "n1", true);
         fc_run(c, 50);
-        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, leaves ? 64 : 32);
+        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, leaves ? 64 : 0);
+        c->pipes[0][1].flooded = leaves;
         assert_int_equal(fc_wait(c, op, 2000), 0);
         fc_destroy(c);
     }
@@ -380,7 +381,7 @@ int main(void)
         CONGESTION_TEST(congestion_is_published_at_once),
         CONGESTION_TEST(messages_count_like_events),
         CONGESTION_TEST(messages_events_and_replies_go_as_mail),
-        cmocka_unit_test(only_a_leaving_node_moves_many_behind_a_flood),
+        cmocka_unit_test(only_a_leaving_node_moves_behind_a_flood),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
         CONGESTION_TEST(burst_of_messages_does_not_overflow_the_link),
         CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),

@@ -203,6 +203,12 @@ static uint64_t port_room(void *context, uint64_t peer)
     return pipe->behind ? PH_ROOM_BEHIND : pipe->flooded ? PH_ROOM_FLOODED : UINT64_MAX;
 }
 
+static uint64_t port_backlog(void *context, uint64_t peer)
+{
+    const struct fc_pipe *pipe = pipe_to(context, peer);
+    return pipe && pipe->flooded ? PH_BACKLOG_FLOOD : 0;
+}
+
 /* The own end is gone; the other one hears of it with the next session. */
 static void port_reset(void *context, uint64_t peer)
 {
@@ -217,6 +223,7 @@ static void port_reset(void *context, uint64_t peer)
 static const struct ph_link_port link_port = {
     .send = port_send,
     .room = port_room,
+    .backlog = port_backlog,
     .reset = port_reset,
     .send_attached = port_send_attached,
 };
