@@ -270,15 +270,18 @@ static void send_to(struct ph_hub *hub, struct ph_member *member, struct ph_entr
     ph_message_box_destroy(box, 0, NULL);
 }
 
+/* Messages that only wait for the link have been accepted, and may be the whole queue of the hub.
+ * The API refuses more meanwhile. */
 static void keep_waiting(struct ph_hub *hub, struct ph_entry *entry,
-                         struct ph_routed_message *message)
+                         struct ph_routed_message *message, enum way way)
 {
     struct ph_mail *mail = mail_of(hub, entry);
-    if (mail->waiting.count >= PH_MAILBOX_MAX) {
+    size_t limit = PH_MAILBOX_MAX + (way == WAY_AWAY ? PH_QUEUE_MAX : 0);
+    if (mail->waiting.count >= limit) {
         drop(hub, message, PH_ELIMIT, "too many messages wait for it");
         /* A numbered message is kept without its content, so that no receiver waits for its number.
          */
-        if (!message->origin || mail->waiting.count >= 2 * PH_MAILBOX_MAX)
+        if (!message->origin || mail->waiting.count >= limit + PH_MAILBOX_MAX)
             return;
     }
     ph_routed_messages_add(&mail->waiting, message);
@@ -367,7 +370,7 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         look_again(hub, hub->cluster->heartbeat_ms);
     }
     if (way == WAY_NONE || behind || (way == WAY_AWAY && to->unread.severe))
-        keep_waiting(hub, entry, message);
+        keep_waiting(hub, entry, message, way);
     else if (way == WAY_HERE)
         receive(hub, entry, message);
     else

@@ -205,6 +205,20 @@ static void burst_of_messages_does_not_overflow_the_link(void **state)
     assert_link_does_not_overflow(c);
 }
 
+/* More than a mailbox holds wait for the link; the child itself reads them in time. */
+static void burst_of_small_messages_is_not_dropped(void **state)
+{
+    enum { BURST = 2 * PH_MAILBOX_MAX };
+    struct fake_cluster *c = *state;
+    fc_hub(c, 0)->hub.cluster->mail.unread_max = ROOM / 4;
+    fc_start(c, 0, "a");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 2000), 0);
+    for (unsigned i = 0; i < BURST; i++)
+        fc_send(c, 0, "a", "text");
+    fc_run(c, 6 * LATE_MS);
+    assert_int_equal(c->nodes[1]->heard_count, BURST);
+}
+
 /* They go out behind its first flush, and for longer than dead-after. */
 static void ending_node_passes_on_all_waiting_messages(void **state)
 {
@@ -384,6 +398,7 @@ int main(void)
         cmocka_unit_test(only_a_leaving_node_moves_behind_a_flood),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
         CONGESTION_TEST(burst_of_messages_does_not_overflow_the_link),
+        CONGESTION_TEST(burst_of_small_messages_is_not_dropped),
         CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
         CONGESTION_TEST(lost_probes_are_repeated),
