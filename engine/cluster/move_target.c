@@ -701,6 +701,12 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     ph_mail_look(hub, entry);
 }
 
+/* A source of protocol 1 does not tell its `leave`, which has no time limit, from its end. */
+static bool may_stay(const struct ph_member *source)
+{
+    return source->flags & PH_HEARTBEAT_MAY_STAY || source->protocol < PH_PROTOCOL_EXTRAS;
+}
+
 /* See `stays` in child_watch.h. */
 bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child, bool unused)
 {
@@ -712,7 +718,7 @@ bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child, bool unused
     bool ends = spec->restart == PH_RESTART_TEMPORARY && !spec->every;
     bool intact = unused || !ph_child_takes_calls(child); /* a memfd outlives its instance */
     bool loses = move->bytes && (!intact || ends);
-    if ((loses || ends) && hub->cluster->members[move->member]->flags & PH_HEARTBEAT_MAY_STAY)
+    if ((loses || ends) && may_stay(hub->cluster->members[move->member]))
         return false;
     if (loses)
         ph_hub_record(hub, "state_lost", entry->id, child->cause,

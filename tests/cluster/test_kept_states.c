@@ -93,6 +93,24 @@ static void state_from_an_old_node_that_ends_is_kept(void **state)
     fc_destroy(c);
 }
 
+/* That `leave` looks like an end, but waits without limit. */
+static void old_node_that_leaves_keeps_a_temporary_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", "args=program restart=temporary");
+    c->protocols[SOURCE] = 1;
+    fc_break(c, SOURCE, TARGET);
+    fc_settle(c);
+    c->nodes[TARGET]->fails_all = true;
+    fc_pin(c, SOURCE, "a", "n2");
+    fc_run(c, 3000);
+    fake_shutdown(fc_hub(c, SOURCE)); /* its heartbeats say what those of that `leave` say */
+    fc_run(c, 1000);
+    assert_int_equal(losses(c, TARGET), 0);
+    assert_int_equal(fc_where(c, "a"), SOURCE);
+    fc_destroy(c);
+}
+
 /* A failed start on the keeper would be the end of it. */
 static void leave_is_refused_for_a_temporary_child(void **state)
 {
@@ -211,6 +229,7 @@ int main(void)
         cmocka_unit_test(loss_at_the_keeper_is_told),
         cmocka_unit_test(keeper_is_asked_again_at_the_end),
         cmocka_unit_test(state_from_an_old_node_that_ends_is_kept),
+        cmocka_unit_test(old_node_that_leaves_keeps_a_temporary_child),
         cmocka_unit_test(leave_is_refused_for_a_temporary_child),
         cmocka_unit_test(leave_is_refused_if_a_save_hangs),
         cmocka_unit_test(late_handover_is_told),
