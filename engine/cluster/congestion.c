@@ -31,21 +31,23 @@ static void follow_session(struct ph_member *member)
 
 /* The hubs of a node share the link, whose queue is limited, too. A hub that has sent less than is
  * worth a probe is not the cause, and goes on. */
-static uint64_t load_of(const struct ph_hub *hub, const struct ph_member *member)
+static uint64_t backlog_of(const struct ph_hub *hub, const struct ph_member *member,
+                           uint64_t unread)
 {
-    uint64_t unread = member->unread.sent - member->unread.read;
     if (!hub->ports.link->backlog || unread < hub->cluster->mail.unread_max / PROBES_PER_LIMIT)
         return unread;
-    uint64_t backlog = hub->ports.link->backlog(hub->ports.context, member->info.peer);
-    return backlog > unread ? backlog : unread;
+    return hub->ports.link->backlog(hub->ports.context, member->info.peer);
 }
 
 static void judge(struct ph_hub *hub, struct ph_member *member)
 {
-    uint64_t limit = hub->cluster->mail.unread_max, load = load_of(hub, member);
+    uint64_t limit = hub->cluster->mail.unread_max;
+    uint64_t unread = member->unread.sent - member->unread.read;
+    uint64_t backlog = backlog_of(hub, member, unread), load = backlog > unread ? backlog : unread;
     bool severe = load >= (member->unread.severe ? limit : limit + limit / 8);
     member->unread.eased |= member->unread.severe && !severe;
     member->unread.severe = severe;
+    member->unread.overflows = severe && backlog >= limit;
     if (member->info.congested)
         limit -= limit / 4;
     bool congested = load >= limit;

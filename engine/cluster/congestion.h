@@ -5,8 +5,9 @@
  * not read yet, wherever that lies: on the link, or in the member's queue. At the limit the member
  * is *congested*, and the API refuses more for it until a quarter has been read. Nothing is held
  * back here, since moves, stops and goodbyes rely on the order of the stream. But messages that
- * have passed the API before may be more than the link holds: they have waited for their child, or
- * in the hub's queue. They wait with their child's entry while the congestion is *severe*.
+ * have passed the API before may be more than the link holds. Those that have waited for their
+ * child wait on while the congestion is *severe*. Those in the hub's queue join them only if the
+ * link is about to overflow, since they are released in a burst that can overrun a mailbox.
  *
  * The member tells how far it has read by its answer to a *probe*: a flush request (flush.c) whose
  * token is a position in the stream. Nodes of every version answer that.
@@ -33,6 +34,7 @@ struct ph_unread {
     uint32_t session; /* in which `read` was set */
     bool severe;      /* the limit was exceeded by an eighth, and still is exceeded */
     bool eased;       /* that has ended */
+    bool overflows;   /* it is severe, and the link itself has as much queued as the limit */
 };
 
 /* A frame with so many messages or events has been sent. */

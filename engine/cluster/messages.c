@@ -369,7 +369,7 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         behind = true; /* the nodes that forwarded it do not know yet where the child is */
         look_again(hub, hub->cluster->heartbeat_ms);
     }
-    if (way == WAY_NONE || behind || (way == WAY_AWAY && to->unread.severe))
+    if (way == WAY_NONE || behind || (way == WAY_AWAY && to->unread.overflows))
         keep_waiting(hub, entry, message, way);
     else if (way == WAY_HERE)
         receive(hub, entry, message);

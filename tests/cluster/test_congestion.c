@@ -205,18 +205,33 @@ static void burst_of_messages_does_not_overflow_the_link(void **state)
     assert_link_does_not_overflow(c);
 }
 
-/* More than a mailbox holds wait for the link; the child itself reads them in time. */
-static void burst_of_small_messages_is_not_dropped(void **state)
+/* Sends so many messages of that length in one step. Returns whether some wait on the sender. */
+static bool burst_waits(struct fake_cluster *c, unsigned count, size_t length)
 {
-    enum { BURST = 2 * PH_MAILBOX_MAX };
-    struct fake_cluster *c = *state;
+    char text[256] = "";
+    memset(text, '.', length);
     fc_hub(c, 0)->hub.cluster->mail.unread_max = ROOM / 4;
     fc_start(c, 0, "a");
     assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 2000), 0);
-    for (unsigned i = 0; i < BURST; i++)
-        fc_send(c, 0, "a", "text");
-    fc_run(c, 6 * LATE_MS);
-    assert_int_equal(c->nodes[1]->heard_count, BURST);
+    for (unsigned i = 0; i < count; i++)
+        fc_send(c, 0, "a", text);
+    fc_run(c, LATE_MS + 10);
+    return c->nodes[1]->heard_count < count;
+}
+
+/* More wait for the link than a mailbox holds; the child itself reads them in time. */
+static void burst_beyond_a_mailbox_is_not_dropped(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_true(burst_waits(c, 2 * PH_MAILBOX_MAX, 255));
+    fc_run(c, 12 * LATE_MS);
+    assert_int_equal(c->nodes[1]->heard_count, 2 * PH_MAILBOX_MAX);
+}
+
+/* They count far more than they need on the link. */
+static void burst_that_fits_the_link_does_not_wait(void **state)
+{
+    assert_false(burst_waits(*state, PH_MAILBOX_MAX, 1));
 }
 
 /* They go out behind its first flush, and for longer than dead-after. */
@@ -398,7 +413,8 @@ int main(void)
         cmocka_unit_test(only_a_leaving_node_moves_behind_a_flood),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
         CONGESTION_TEST(burst_of_messages_does_not_overflow_the_link),
-        CONGESTION_TEST(burst_of_small_messages_is_not_dropped),
+        CONGESTION_TEST(burst_beyond_a_mailbox_is_not_dropped),
+        CONGESTION_TEST(burst_that_fits_the_link_does_not_wait),
         CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
         CONGESTION_TEST(lost_probes_are_repeated),

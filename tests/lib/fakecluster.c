@@ -206,7 +206,10 @@ static uint64_t port_room(void *context, uint64_t peer)
 static uint64_t port_backlog(void *context, uint64_t peer)
 {
     const struct fc_pipe *pipe = pipe_to(context, peer);
-    return pipe && pipe->flooded ? PH_BACKLOG_FLOOD : 0;
+    uint64_t bytes = pipe && pipe->flooded ? PH_BACKLOG_FLOOD : 0;
+    for (const struct fc_frame *at = pipe ? pipe->first : NULL; at; at = at->next)
+        bytes += at->class == PH_LINK_MAIL ? at->text.length : 0;
+    return bytes;
 }
 
 /* The own end is gone; the other one hears of it with the next session. */
