@@ -5,7 +5,7 @@
 
 #include "engine/base/alloc.h"
 
-enum { TURN_BYTES = 64 * 1024 }; /* a turn ends with the message that reaches them */
+enum { TURN_BYTES = 64 * 1024 };
 
 /* Where the subqueue of that hub is linked; the end of the list if there is none. */
 static struct ph_mesh_subqueue **find(struct ph_mesh_queue *queue, const char *hub)
@@ -41,7 +41,8 @@ static void end_turn(struct ph_mesh_queue *queue)
         end = &(*end)->next;
     subqueue->next = NULL;
     *end = subqueue;
-    queue->turn_bytes = 0;
+    subqueue->turn_bytes =
+        subqueue->turn_bytes > TURN_BYTES ? subqueue->turn_bytes - TURN_BYTES : 0;
 }
 
 static bool has_oldest(const struct ph_mesh_queue *queue, const struct ph_mesh_subqueue *subqueue)
@@ -53,21 +54,22 @@ static bool has_oldest(const struct ph_mesh_queue *queue, const struct ph_mesh_s
 }
 
 /* The node's own subqueue comes first if it has the oldest message, and only then. */
-static void place_own(struct ph_mesh_queue *queue)
+static void choose(struct ph_mesh_queue *queue)
 {
     struct ph_mesh_subqueue **at = find(queue, ""), *own = *at;
     if (own && has_oldest(queue, own)) {
         *at = own->next;
         own->next = queue->subqueues;
         queue->subqueues = own;
-    } else if (own && own == queue->subqueues) {
-        end_turn(queue);
+        return;
     }
+    while (queue->subqueues &&
+           (queue->subqueues == own || queue->subqueues->turn_bytes >= TURN_BYTES))
+        end_turn(queue);
 }
 
-/* Frees the first message, and its subqueue if that is empty then. Returns whether the subqueue
- * stays. */
-static bool drop_first(struct ph_mesh_queue *queue)
+/* Frees the first message, and its subqueue if that is empty then. */
+static void drop_first(struct ph_mesh_queue *queue)
 {
     struct ph_mesh_subqueue *subqueue = queue->subqueues;
     struct ph_mesh_message *message = subqueue->first;
@@ -76,27 +78,23 @@ static bool drop_first(struct ph_mesh_queue *queue)
     ph_loan_return(message->loan);
     ph_free(message);
     if (subqueue->first)
-        return true;
+        return;
     queue->subqueues = subqueue->next;
-    queue->turn_bytes = 0;
     ph_free(subqueue);
-    return false;
 }
 
 void ph_mesh_queue_pop(struct ph_mesh_queue *queue)
 {
-    bool attachment = queue->subqueues->first->loan;
-    queue->turn_bytes += queue->subqueues->first->at;
-    bool stays = drop_first(queue);
-    if (attachment)
-        return;
-    if (stays && queue->turn_bytes >= TURN_BYTES)
-        end_turn(queue);
-    place_own(queue);
+    struct ph_mesh_subqueue *subqueue = queue->subqueues;
+    bool attachment = subqueue->first->loan;
+    subqueue->turn_bytes += subqueue->first->at;
+    drop_first(queue);
+    if (!attachment)
+        choose(queue);
 }
 
 void ph_mesh_queue_fini(struct ph_mesh_queue *queue)
 {
     while (queue->subqueues)
-        (void)drop_first(queue);
+        drop_first(queue);
 }

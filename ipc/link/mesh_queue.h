@@ -3,7 +3,8 @@
  *
  * Each hub has a *subqueue*, and the subqueues take turns (round robin). So the backlog of one hub
  * delays neither the moves nor the goodbye of another. A turn ends between two messages, and never
- * between an attachment and its message, since the receiver has room for only one of each.
+ * between an attachment and its message, since the receiver has room for only one of each. What a
+ * subqueue has sent beyond its turn counts against the next ones (surplus round robin).
  *
  * The node itself, with the name "", has a subqueue too. Its questions are about what the hubs have
  * sent before, so each of its messages goes when it is the oldest one.
@@ -35,6 +36,7 @@ struct ph_mesh_message {
 struct ph_mesh_subqueue {
     struct ph_mesh_subqueue *next;
     struct ph_mesh_message *first, **end;
+    uint64_t turn_bytes; /* sent in this turn, or ahead of it */
     size_t hub_length;
     char hub[];
 };
@@ -42,7 +44,6 @@ struct ph_mesh_subqueue {
 /* Begins zeroed. */
 struct ph_mesh_queue {
     struct ph_mesh_subqueue *subqueues; /* the first one has its turn; NULL: nothing waits */
-    uint64_t turn_bytes;                /* sent in that turn */
     uint64_t numbers;
 };
 

@@ -121,17 +121,33 @@ static void quiet_hub_passes_the_backlog_of_another(void **state)
     sim_destroy(pair.net);
 }
 
-/* The size of their messages does not matter, up to that of a turn. */
+/* The size of their messages does not matter. */
 static void busy_hubs_share_the_line(void **state)
 {
     (void)state;
     struct pair pair;
     begin(&pair, (struct ph_mesh_setup){0});
-    send_some(&pair, A, PH_LINK_MAIL, 300, 64 * (size_t)KIB);
+    send_some(&pair, A, PH_LINK_MAIL, 30, 640 * (size_t)KIB);
     send_some(&pair, B, PH_LINK_STREAM, 300 * 16, 4 * (size_t)KIB);
     sim_run(pair.net, 2000);
-    assert_in_range(pair.got[A], 100, 200);
-    assert_in_range(pair.got[B] / 16, pair.got[A] - 1, pair.got[A] + 1);
+    assert_in_range(pair.got[A], 10, 20);
+    assert_in_range(pair.got[B] / 160, pair.got[A] - 1, pair.got[A] + 1);
+    sim_destroy(pair.net);
+}
+
+/* The messages of the node itself do not renew the turn of a hub. */
+static void turn_ends_amid_messages_of_the_node(void **state)
+{
+    (void)state;
+    struct pair pair;
+    begin(&pair, (struct ph_mesh_setup){0});
+    for (unsigned i = 0; i < 500; i++) {
+        send_some(&pair, A, PH_LINK_MAIL, 1, 30 * (size_t)KIB);
+        send_some(&pair, NODE, PH_LINK_STREAM, 1, 10);
+    }
+    send_some(&pair, B, PH_LINK_STREAM, 1, 10);
+    sim_run(pair.net, 200);
+    assert_int_equal(pair.got[B], 1);
     sim_destroy(pair.net);
 }
 
@@ -213,6 +229,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(quiet_hub_passes_the_backlog_of_another),
         cmocka_unit_test(busy_hubs_share_the_line),
+        cmocka_unit_test(turn_ends_amid_messages_of_the_node),
         cmocka_unit_test(turns_keep_each_order),
         cmocka_unit_test(single_hub_and_its_node_keep_one_order),
         cmocka_unit_test(lasting_flood_leaves_room),
