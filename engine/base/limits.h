@@ -89,9 +89,9 @@ enum {
 
     PH_BACKLOG_FLOOD = 16 * 1024 * 1024, /* so many queued bytes hold back moves that can wait */
     /* The room of a link that only a lasting flood of messages fills. It is for rows, streamed
-     * states and the moves of a node that leaves. */
+     * states and the moves of a hub that ends. */
     PH_ROOM_FLOODED = 960 * 1024,
-    PH_ROOM_LEAVING = 832 * 1024,
+    PH_ROOM_ENDING = 832 * 1024,
     /* The room of a link that is only behind in time. What can wait asks for more. Rows and merges
      * ask for less, and so does work that would starve behind a flood of messages. */
     PH_ROOM_BEHIND = 768 * 1024,

@@ -92,6 +92,23 @@ void ph_congestion_review(struct ph_hub *hub, struct ph_member *member)
         probe(hub, member);
 }
 
+/* A child would be paused for the whole backlog, and its unread messages could overflow the link.
+ * Only the loss of its state is worse: so a hub that ends waits for a backlog that drains, but not
+ * for one that is filled again. */
+bool ph_congestion_holds_moves(const struct ph_hub *hub, struct ph_member *member)
+{
+    struct ph_unread *unread = &member->unread;
+    if (!hub->ports.link->backlog)
+        return false;
+    uint64_t backlog = hub->ports.link->backlog(hub->ports.context, member->info.peer);
+    if (hub->stopping) {
+        if (unread->backlog && backlog > unread->backlog)
+            unread->rise += backlog - unread->backlog;
+        unread->backlog = backlog;
+    }
+    return backlog >= PH_BACKLOG_FLOOD && unread->rise < PH_BACKLOG_FLOOD;
+}
+
 bool ph_congestion_has_eased(struct ph_unread *unread)
 {
     bool eased = unread->eased;

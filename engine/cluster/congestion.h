@@ -31,10 +31,11 @@ enum { PH_RECORD_OVERHEAD = 128 };
 struct ph_unread {
     uint64_t sent, probed, read;
     uint64_t probed_ms;
-    uint32_t session; /* in which `read` was set */
-    bool severe;      /* the limit was exceeded by an eighth, and still is exceeded */
-    bool eased;       /* that has ended */
-    bool overflows;   /* it is severe, and the link itself has as much queued as the limit */
+    uint64_t backlog, rise; /* while this hub ends: the link's last one, and the sum of its rises */
+    uint32_t session;       /* in which `read` was set */
+    bool severe;            /* the limit was exceeded by an eighth, and still is exceeded */
+    bool eased;             /* that has ended */
+    bool overflows;         /* it is severe, and the link itself has as much queued as the limit */
 };
 
 /* A frame with so many messages or events has been sent. */
@@ -43,6 +44,8 @@ void ph_congestion_sent(struct ph_hub *, struct ph_member *, size_t bytes, uint3
 void ph_congestion_answered(struct ph_hub *, struct ph_member *, uint64_t token);
 /* After a batch of steps: a congestion ends with its session, and a lost probe is repeated. */
 void ph_congestion_review(struct ph_hub *, struct ph_member *);
+/* Does a flood on the link keep moves to that member from beginning? Asked while they wait. */
+bool ph_congestion_holds_moves(const struct ph_hub *, struct ph_member *);
 /* Has it ceased to be severe since the last call? */
 bool ph_congestion_has_eased(struct ph_unread *);
 

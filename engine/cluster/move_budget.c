@@ -44,14 +44,6 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     return true;
 }
 
-/* A child would be paused until the whole flood has been read, and its unread messages could
- * overflow the link. Only the loss of its state is worse, at the end of shutdown.timeout. */
-static bool waits_for_flood(const struct ph_hub *hub, const struct ph_member *target)
-{
-    return !hub->cluster->leaving && hub->ports.link->backlog &&
-           hub->ports.link->backlog(hub->ports.context, target->info.peer) >= PH_BACKLOG_FLOOD;
-}
-
 /* The link is asked once in a step, since frames leave only at its end. */
 static bool has_room(struct ph_hub *hub, struct ph_member *target)
 {
@@ -62,9 +54,9 @@ static bool has_room(struct ph_hub *hub, struct ph_member *target)
         target->roomy_until = hub->snapshot.steps + 1;
         return true;
     }
-    uint64_t wanted = hub->cluster->leaving ? PH_ROOM_LEAVING : ROOM_WANTED;
-    if (room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : wanted) &&
-        !waits_for_flood(hub, target))
+    bool flooded = ph_congestion_holds_moves(hub, target);
+    uint64_t wanted = hub->stopping ? PH_ROOM_ENDING : ROOM_WANTED;
+    if (!flooded && room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : wanted))
         return true;
     hub->cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     return false;

@@ -123,24 +123,38 @@ static void messages_events_and_replies_go_as_mail(void **state)
     assert_in_range(mail[1], 1, 2); /* the answer to a probe may follow the reply */
 }
 
+/* The moves under way on n1 after half of a flood has left its link, and was perhaps `filled` up.
+ */
+static uint64_t moves_behind_a_flood(bool ends, bool filled)
+{
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, 0, "a-[1..200]");
+    fc_settle(c);
+    c->pipes[0][1].flood = 4 * PH_BACKLOG_FLOOD;
+    c->pipes[1][0].stream_ms = 500;
+    struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : fc_leave(c, 0);
+    for (unsigned step = 0; step < 4; step++) {
+        fc_run(c, 20);
+        c->pipes[0][1].flood -= PH_BACKLOG_FLOOD / 2;
+        fc_run(c, 20);
+        c->pipes[0][1].flood += filled ? PH_BACKLOG_FLOOD / 2 : 0;
+    }
+    uint64_t moves = fc_hub(c, 0)->hub.cluster->moves.out;
+    c->pipes[0][1].flood = moves ? c->pipes[0][1].flood : 0;
+    assert_int_equal(fc_wait(c, op, 9000), 0);
+    assert_int_equal(fc_local(c, 1), 200);
+    fc_destroy(c);
+    return moves;
+}
+
 /* A child would be paused for the whole backlog. But what is left at the end of shutdown.timeout
  * would lose its state. */
-static void only_a_leaving_node_moves_behind_a_flood(void **state)
+static void only_an_end_passes_a_flood_that_goes_on(void **state)
 {
     (void)state;
-    for (unsigned leaves = 0; leaves < 2; leaves++) {
-        struct fake_cluster *c = fc_create_settled(2, "");
-        fc_start(c, 0, "a-[1..200]");
-        fc_settle(c);
-        c->pipes[0][1].flooded = true;
-        c->pipes[1][0].stream_ms = 100;
-        struct ph_op *op = leaves ? fc_leave(c, 0) : fc_drain(c, 0, "n1", true);
-        fc_run(c, 50);
-        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, leaves ? 64 : 0);
-        c->pipes[0][1].flooded = leaves;
-        assert_int_equal(fc_wait(c, op, 2000), 0);
-        fc_destroy(c);
-    }
+    assert_int_equal(moves_behind_a_flood(true, true), 64);
+    assert_int_equal(moves_behind_a_flood(true, false), 0);
+    assert_int_equal(moves_behind_a_flood(false, true), 0);
 }
 
 enum { BYTES = 256 << 10, COUNT = 400, ROOM = 32 << 20 };
@@ -410,7 +424,7 @@ int main(void)
         CONGESTION_TEST(congestion_is_published_at_once),
         CONGESTION_TEST(messages_count_like_events),
         CONGESTION_TEST(messages_events_and_replies_go_as_mail),
-        cmocka_unit_test(only_a_leaving_node_moves_behind_a_flood),
+        cmocka_unit_test(only_an_end_passes_a_flood_that_goes_on),
         CONGESTION_TEST(waiting_messages_do_not_overflow_the_link),
         CONGESTION_TEST(burst_of_messages_does_not_overflow_the_link),
         CONGESTION_TEST(burst_beyond_a_mailbox_is_not_dropped),

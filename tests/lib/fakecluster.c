@@ -200,13 +200,13 @@ static uint64_t port_room(void *context, uint64_t peer)
     if (!pipe || pipe->full || (pipe->narrow && !cluster->turns))
         return 0;
     cluster->turns -= pipe->narrow;
-    return pipe->behind ? PH_ROOM_BEHIND : pipe->flooded ? PH_ROOM_FLOODED : UINT64_MAX;
+    return pipe->behind ? PH_ROOM_BEHIND : pipe->flood ? PH_ROOM_FLOODED : UINT64_MAX;
 }
 
 static uint64_t port_backlog(void *context, uint64_t peer)
 {
     const struct fc_pipe *pipe = pipe_to(context, peer);
-    uint64_t bytes = pipe && pipe->flooded ? PH_BACKLOG_FLOOD : 0;
+    uint64_t bytes = pipe ? pipe->flood : 0;
     for (const struct fc_frame *at = pipe ? pipe->first : NULL; at; at = at->next)
         bytes += at->class == PH_LINK_MAIL ? at->text.length : 0;
     return bytes;

@@ -78,10 +78,11 @@ struct fc_pipe {
     uint64_t peer, session; /* of the sender's end; 0: it has none */
     uint64_t late_ms;       /* on top of the usual millisecond, … */
     uint64_t stream_ms; /* … and what streams are late on top of that: heartbeats overtake them */
+    uint32_t flood;     /* bytes of mail on its link; its room is PH_ROOM_FLOODED then */
     bool linked;        /* a new session begins when there is none */
-    bool cut, behind, flooded; /* its room is PH_ROOM_BEHIND; PH_ROOM_FLOODED */
-    bool full;                 /* it says that it has no room: rows, moves and merges wait */
-    bool narrow;               /* the same, except in the cluster's `turns`: see narrow.h */
+    bool cut, behind;   /* behind: its room is PH_ROOM_BEHIND */
+    bool full;          /* it says that it has no room: rows, moves and merges wait */
+    bool narrow;        /* the same, except in the cluster's `turns`: see narrow.h */
     struct fc_frame *first, **last;
 };
 
@@ -160,8 +161,7 @@ void fc_exit(struct fake_cluster *, unsigned node, const char *id, int code);
 void fc_crash(struct fake_cluster *, unsigned node, const char *id);
 void fc_send(struct fake_cluster *, unsigned node, const char *id, const char *text);
 struct ph_op *fc_call(struct fake_cluster *, unsigned node, const char *id, const char *text);
-/* Starts and waits until it is done; fails the test unless that went well. */
-void fc_start(struct fake_cluster *, unsigned node, const char *ids);
+void fc_start(struct fake_cluster *, unsigned node, const char *ids); /* waits; has to go well */
 /* The same with one that belongs to the first node, until all have settled; returns its id. */
 const char *fc_start_one(struct fake_cluster *, char id[16]);
 /* Runs until the op is done; its code, or 1 when that does not come within `ms`. */
