@@ -9,6 +9,7 @@
 #include "engine/cluster/replicas.h"
 #include "engine/node/host.h"
 #include "ipc/command/child_row.h"
+#include "ipc/link/links.h"
 
 enum { CHILD_HISTORY = 10 };
 
@@ -95,8 +96,17 @@ static void put_failure(struct ph_hub *hub, const char *id, struct ph_text *out)
     ph_text_fini(&failure.text);
 }
 
+static bool is_flooded(struct ph_links *links, const struct ph_member_info *member)
+{
+    struct ph_mesh_stats stats = {0};
+    if (links && member->peer)
+        ph_links_stats(links, member->peer, &stats);
+    return stats.queued_bytes >= stats.lent_bytes + PH_BACKLOG_FLOOD;
+}
+
 /* Only the child's own node knows what holds it there. */
-static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, struct ph_text *out)
+static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, bool flooded,
+                      struct ph_text *out)
 {
     const struct ph_rare *rare = ph_entry_rare(entry);
     struct ph_status status;
@@ -110,6 +120,8 @@ static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, struct p
         ph_text_put(out, "; moves are paused until `migrations resume`");
     else if (rare->retry_ms)
         put_failure(hub, entry->id, out);
+    else if (flooded)
+        ph_text_put(out, ": its move waits for the backlog on the link");
 }
 
 /* The child is pinned to a node that does not own it. */
@@ -133,8 +145,10 @@ static void put_pin(const struct ph_members *members, const struct ph_entry *ent
 }
 
 /* Why it is where it is. */
-static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct ph_text *out)
+static void put_why(const struct ph_session *session, const struct ph_child_row *row,
+                    struct ph_text *out)
 {
+    struct ph_hub *hub = session->hub;
     ph_rcu_enter();
     const struct ph_members *members = ph_members_rcu(hub);
     struct ph_entry *entry =
@@ -161,7 +175,7 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     else
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
-        put_delay(hub, entry, out);
+        put_delay(hub, entry, row->here && is_flooded(ph_session_links(session), owner), out);
     else if (ph_entry_rare(entry)->retry_ms == PH_NEVER)
         ph_text_put(out, "; a move was aborted, so it stays until `migrations retry ID`");
     else if (owner && !owner->draining && pin && !ph_pin_is_to(pin, owner->name_hash))
@@ -212,7 +226,7 @@ static void put_detail(struct ph_session *session, struct ph_rows *rows,
     put_str_or_null(rows, ph_text_str(&row->program));
     ph_rows_str(rows, ph_text_str(&row->spec));
     ph_rows_str(rows, placements.data);
-    put_why(session->hub, row, &why);
+    put_why(session, row, &why);
     ph_rows_str(rows, why.data);
     put_str_or_null(rows, ph_text_str(&row->last_exit));
     put_str_or_null(rows, ph_text_str(&time));
