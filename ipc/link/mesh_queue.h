@@ -2,7 +2,7 @@
  * The messages that wait to be sent to one peer, and their order. For the files mesh*.c.
  *
  * Each hub has a *subqueue*, and the subqueues take turns (round robin). So the backlog of one hub
- * delays neither the moves nor the goodbye of another. A turn ends between two messages, and never
+ * delays neither the calls nor the goodbye of another. A turn ends between two messages, and never
  * between an attachment and its message, since the receiver has room for only one of each. What a
  * subqueue has sent beyond its turn counts against the next ones (surplus round robin).
  *
