@@ -34,7 +34,7 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++) {
         if (!linked)
             ph_batch_discard(batches[i].batch);
-        else if (batches[i].batch->count)
+        else if (batches[i].batch->count) /* most are empty, and not worth a call */
             ph_member_flush(hub, member, batches[i].type, batches[i].batch);
     }
     ph_sync_acknowledge(hub, member);

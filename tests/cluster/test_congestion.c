@@ -123,8 +123,7 @@ static void messages_events_and_replies_go_as_mail(void **state)
     assert_in_range(mail[1], 1, 2); /* the answer to a probe may follow the reply */
 }
 
-/* The moves under way on n1 after half of a flood has left its link, and was perhaps `filled` up.
- */
+/* The moves under way on n1 once half of a flood has left its link; with `filled` as much came. */
 static uint64_t moves_behind_a_flood(bool ends, bool filled)
 {
     struct fake_cluster *c = fc_create_settled(2, "");
@@ -267,6 +266,22 @@ static void congestion_lasts_until_a_quarter_is_read(void **state)
     fc_run(c, LATE_MS / 2);
     assert_int_equal(fake_count_records(fc_hub(c, 1), "flood"), 30);
     assert_string_equal(congested(c), "n2");
+}
+
+/* Otherwise each answer would have all entries with waiting messages looked at. */
+static void congestion_is_severe_until_it_is_below_the_limit(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_unread *unread = &ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->unread;
+    flood(c, 30);
+    fc_run(c, LATE_MS / 2);
+    flood(c, 110);
+    assert_true(unread->severe);
+    fc_run(c, LATE_MS / 2);
+    assert_in_range(unread->sent - unread->read, LIMIT, LIMIT + LIMIT / 8 - 1);
+    assert_true(unread->severe);
+    fc_run(c, LATE_MS);
+    assert_false(unread->severe);
 }
 
 /* A member ignores frames until it has accepted the hello. */
@@ -431,6 +446,7 @@ int main(void)
         CONGESTION_TEST(burst_that_fits_the_link_does_not_wait),
         CONGESTION_TEST(ending_node_passes_on_all_waiting_messages),
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
+        CONGESTION_TEST(congestion_is_severe_until_it_is_below_the_limit),
         CONGESTION_TEST(lost_probes_are_repeated),
         CONGESTION_TEST(congestion_ends_with_its_session),
         CONGESTION_TEST(leaving_reader_waits_for_its_backlog),

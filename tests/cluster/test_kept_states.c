@@ -74,11 +74,10 @@ static void keeper_is_asked_again_at_the_end(void **state)
     fc_destroy(c);
 }
 
-/* A source of protocol 1 knows of no keeper, and offers the child to its owner without end. */
-static void state_from_an_old_node_that_ends_is_kept(void **state)
+/* The source has protocol 1, and has offered `a` in vain to the target, which cannot start it. */
+static struct fake_cluster *create_with_old_source(const char *spec)
 {
-    (void)state;
-    struct fake_cluster *c = create("", "args=program");
+    struct fake_cluster *c = create("", spec);
     c->protocols[SOURCE] = 1;
     fc_break(c, SOURCE, TARGET);
     fc_settle(c);
@@ -86,6 +85,14 @@ static void state_from_an_old_node_that_ends_is_kept(void **state)
     fc_pin(c, SOURCE, "a", "n2");
     fc_run(c, 3000);
     assert_int_equal(fc_where(c, "a"), SOURCE);
+    return c;
+}
+
+/* A source of protocol 1 knows of no keeper, and offers the child to its owner without end. */
+static void state_from_an_old_node_that_ends_is_kept(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_old_source("args=program");
     assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, SOURCE)), 1000), 0);
     c->nodes[TARGET]->fails_all = false;
     fc_run(c, 60000);
@@ -97,13 +104,7 @@ static void state_from_an_old_node_that_ends_is_kept(void **state)
 static void old_node_that_leaves_keeps_a_temporary_child(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create("", "args=program restart=temporary");
-    c->protocols[SOURCE] = 1;
-    fc_break(c, SOURCE, TARGET);
-    fc_settle(c);
-    c->nodes[TARGET]->fails_all = true;
-    fc_pin(c, SOURCE, "a", "n2");
-    fc_run(c, 3000);
+    struct fake_cluster *c = create_with_old_source("args=program restart=temporary");
     fake_shutdown(fc_hub(c, SOURCE)); /* its heartbeats say what those of that `leave` say */
     fc_run(c, 1000);
     assert_int_equal(losses(c, TARGET), 0);
