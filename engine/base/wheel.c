@@ -60,14 +60,18 @@ static struct ph_wheel_timer *list_newest(const struct ph_wheel_list *list)
     return ph_container_of(list->last, struct ph_wheel_timer, next);
 }
 
-/* Moves all timers to `into`, which was empty. */
+/* Moves all timers to the front of `into`. */
 static void list_take(struct ph_wheel_list *list, struct ph_wheel_list *into)
 {
-    *into = *list;
+    if (!list->first)
+        return;
+    *list->last = into->first;
     if (into->first)
-        into->first->link = &into->first;
+        into->first->link = list->last;
     else
-        into->last = &into->first;
+        into->last = list->last;
+    into->first = list->first;
+    into->first->link = &into->first;
     list_init(list);
 }
 
@@ -93,7 +97,7 @@ static void unmark(struct ph_wheel *wheel, unsigned level, unsigned index)
     wheel->used[level][index / 64] &= ~(UINT64_C(1) << (index % 64));
 }
 
-/* The list for a deadline in the future. Marks its slot as used. */
+/* The list for a deadline that has not passed. Marks its slot as used. */
 static struct ph_wheel_list *list_for(struct ph_wheel *wheel, uint64_t deadline_ms)
 {
     uint64_t ahead = deadline_ms - wheel->now_ms;
@@ -147,37 +151,41 @@ static uint64_t next_turn(const struct ph_wheel *wheel, unsigned level)
 
 /* ---- Time ---- */
 
-/* Spreads the timers of a slot that turns over the lower levels, in front of those that are
- * there. */
-static void cascade(struct ph_wheel *wheel, struct ph_wheel_list *list)
-{
-    struct ph_wheel_list turned;
-    list_take(list, &turned);
-    for (struct ph_wheel_timer *timer = list_newest(&turned), *before; timer; timer = before) {
-        before = list_before(&turned, timer);
-        struct ph_wheel_list *lower = list_for(wheel, timer->deadline_ms);
-        list_insert(lower, &lower->first, timer);
-    }
-}
-
 /* Sets the time to `now_ms` and turns every slot that begins then. Lower levels come first, so that
  * the older timers of the higher levels end up in front. */
-static void turn(struct ph_wheel *wheel, uint64_t now_ms)
+static void begin_turn(struct ph_wheel *wheel, uint64_t now_ms)
 {
     wheel->now_ms = now_ms;
+    wheel->turns = true;
     for (unsigned level = 1; level < PH_WHEEL_LEVELS; level++) {
         if (now_ms & ((UINT64_C(1) << (LEVEL_BITS * level)) - 1))
             break;
         unmark(wheel, level, slot_index(now_ms, level));
-        cascade(wheel, &wheel->slot[level][slot_index(now_ms, level)]);
+        list_take(&wheel->slot[level][slot_index(now_ms, level)], &wheel->turning);
     }
     if (now_ms >= wheel->far_turn_ms) {
         wheel->far_turn_ms = PH_NEVER;
-        cascade(wheel, &wheel->far);
+        list_take(&wheel->far, &wheel->turning);
     }
-    unsigned index = slot_index(now_ms, 0);
+}
+
+/* Spreads the turning timers over the lower levels, in front of those that are there. Returns false
+ * if they are more than `*left`. */
+static bool end_turn(struct ph_wheel *wheel, unsigned *left)
+{
+    for (struct ph_wheel_timer *timer; (timer = list_newest(&wheel->turning)); --*left) {
+        if (!*left)
+            return false;
+        wheel->turning.last = timer->link;
+        *timer->link = NULL;
+        struct ph_wheel_list *lower = list_for(wheel, timer->deadline_ms);
+        list_insert(lower, &lower->first, timer);
+    }
+    unsigned index = slot_index(wheel->now_ms, 0);
     unmark(wheel, 0, index);
     list_take(&wheel->slot[0][index], &wheel->due);
+    wheel->turns = false;
+    return true;
 }
 
 void ph_wheel_init(struct ph_wheel *wheel, uint64_t now_ms)
@@ -190,6 +198,8 @@ void ph_wheel_init(struct ph_wheel *wheel, uint64_t now_ms)
     }
     list_init(&wheel->due);
     list_init(&wheel->far);
+    list_init(&wheel->turning);
+    wheel->spread_max = PH_WHEEL_SPREAD_MAX;
     wheel->far_turn_ms = PH_NEVER;
 }
 
@@ -198,7 +208,8 @@ void ph_wheel_add(struct ph_wheel *wheel, struct ph_wheel_timer *timer, uint64_t
     ph_wheel_cancel(wheel, timer);
     timer->deadline_ms = deadline_ms;
     wheel->armed++;
-    if (deadline_ms <= wheel->now_ms) {
+    /* Amid a turn, older timers of the present time are not in `due` yet. */
+    if (deadline_ms < wheel->now_ms || (deadline_ms == wheel->now_ms && !wheel->turns)) {
         insert_due(wheel, timer);
         return;
     }
@@ -224,8 +235,9 @@ static void leave_end(struct ph_wheel *wheel, const struct ph_wheel_timer *timer
             unmark(wheel, level, index);
         return;
     }
-    ph_assert(wheel->far.last == &timer->next);
-    wheel->far.last = timer->link;
+    struct ph_wheel_list *list = wheel->far.last == &timer->next ? &wheel->far : &wheel->turning;
+    ph_assert(list->last == &timer->next);
+    list->last = timer->link;
 }
 
 void ph_wheel_cancel(struct ph_wheel *wheel, struct ph_wheel_timer *timer)
@@ -259,6 +271,7 @@ void ph_wheel_clear(struct ph_wheel *wheel)
             disarm_all(&wheel->slot[level][index]);
     disarm_all(&wheel->due);
     disarm_all(&wheel->far);
+    disarm_all(&wheel->turning);
     ph_wheel_init(wheel, wheel->now_ms);
 }
 
@@ -267,17 +280,28 @@ bool ph_wheel_is_armed(const struct ph_wheel_timer *timer)
     return timer->link != NULL;
 }
 
+/* When the next used slot of any level turns. */
+static uint64_t first_turn(const struct ph_wheel *wheel)
+{
+    uint64_t next = wheel->far_turn_ms;
+    for (unsigned level = 0; level < PH_WHEEL_LEVELS; level++)
+        next = least(next, next_turn(wheel, level));
+    return next;
+}
+
 struct ph_wheel_timer *ph_wheel_expire(struct ph_wheel *wheel, uint64_t now_ms)
 {
-    while (!wheel->due.first) {
-        uint64_t next = wheel->far_turn_ms;
-        for (unsigned level = 0; level < PH_WHEEL_LEVELS; level++)
-            next = least(next, next_turn(wheel, level));
-        if (next > now_ms || next == PH_NEVER) {
-            wheel->now_ms = now_ms > wheel->now_ms ? now_ms : wheel->now_ms;
-            return NULL;
+    for (unsigned left = wheel->spread_max; !wheel->due.first;) {
+        if (!wheel->turns) {
+            uint64_t next = first_turn(wheel);
+            if (next > now_ms || next == PH_NEVER) {
+                wheel->now_ms = now_ms > wheel->now_ms ? now_ms : wheel->now_ms;
+                return NULL;
+            }
+            begin_turn(wheel, next);
         }
-        turn(wheel, next);
+        if (!end_turn(wheel, &left))
+            return NULL;
     }
     struct ph_wheel_timer *timer = wheel->due.first;
     ph_wheel_cancel(wheel, timer);
@@ -301,6 +325,8 @@ uint64_t ph_wheel_next(const struct ph_wheel *wheel)
 {
     if (wheel->due.first)
         return wheel->due.first->deadline_ms;
+    if (wheel->turns)
+        return wheel->now_ms;
     uint64_t next = earliest(&wheel->far, wheel->far_turn_ms);
     for (unsigned level = 0; level < PH_WHEEL_LEVELS; level++) {
         uint64_t turn_ms = next_turn(wheel, level);

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { PH_WHEEL_LEVELS = 4, PH_WHEEL_SLOTS = 256 };
+enum { PH_WHEEL_LEVELS = 4, PH_WHEEL_SLOTS = 256, PH_WHEEL_SPREAD_MAX = 4096 };
 
 #define PH_NEVER UINT64_MAX
 
@@ -49,6 +49,10 @@ struct ph_wheel {
     struct ph_wheel_list due; /* timers that are due, by deadline */
     struct ph_wheel_list far; /* timers beyond the reach of the last level */
     uint64_t far_turn_ms;     /* when `far` is searched again */
+    struct ph_wheel_list
+        turning;         /* timers to be spread over the lower levels before time goes on */
+    bool turns;          /* the timers of the present time are not in `due` yet */
+    unsigned spread_max; /* PH_WHEEL_SPREAD_MAX, but for tests */
 };
 
 void ph_wheel_init(struct ph_wheel *, uint64_t now_ms);
@@ -67,7 +71,8 @@ bool ph_wheel_is_armed(const struct ph_wheel_timer *timer);
 
 /* Moves the time on to `now_ms`, and removes and returns one timer that is due: the one with the
  * earliest deadline, and of equal deadlines the one that was armed first. Returns NULL if none is
- * left. Call it until then. */
+ * left. Call it until then. To keep a call short, it also returns NULL when it has spread
+ * `spread_max` timers over lower levels. ph_wheel_next is not in the future then. */
 struct ph_wheel_timer *ph_wheel_expire(struct ph_wheel *, uint64_t now_ms);
 
 /* A time at or before the earliest deadline, to sleep until before the next ph_wheel_expire. It is

@@ -148,7 +148,7 @@ struct model {
     struct ph_wheel_timer timers[TIMERS];
     uint64_t order[TIMERS]; /* of arming; 0: not armed */
     uint64_t deadline[TIMERS];
-    uint64_t armings, now_ms;
+    uint64_t armings, pauses, now_ms;
     struct ph_prng prng;
 };
 
@@ -181,12 +181,37 @@ static void arm(struct model *model, int i)
     ph_wheel_add(model->wheel, &model->timers[i], model->deadline[i]);
 }
 
+static void cancel(struct model *model, int i)
+{
+    ph_wheel_cancel(model->wheel, &model->timers[i]);
+    model->order[i] = 0;
+}
+
+/* Amid a turn: cancels a timer, or arms it for about the time of the turn. */
+static void meddle(struct model *model)
+{
+    int i = (int)ph_prng_below(&model->prng, TIMERS);
+    uint64_t kind = ph_prng_below(&model->prng, 4);
+    cancel(model, i);
+    if (kind == 3)
+        return;
+    model->deadline[i] = model->wheel->now_ms + kind - 1;
+    model->order[i] = ++model->armings;
+    ph_wheel_add(model->wheel, &model->timers[i], model->deadline[i]);
+}
+
 static void advance(struct model *model)
 {
     model->now_ms += random_distance(&model->prng);
     for (;;) {
         int expected = earliest(model);
         struct ph_wheel_timer *timer = ph_wheel_expire(model->wheel, model->now_ms);
+        if (!timer && model->wheel->turns) {
+            assert_true(ph_wheel_next(model->wheel) <= model->now_ms);
+            model->pauses++;
+            meddle(model);
+            continue;
+        }
         if (expected < 0 || model->deadline[expected] > model->now_ms) {
             assert_null(timer);
             return;
@@ -205,28 +230,63 @@ static void check_next(const struct model *model)
     assert_true(expected < 0 ? next == PH_NEVER : next <= model->deadline[expected]);
 }
 
-/* 100,000 random operations: the wheel gives what a search through all timers gives. */
-static void wheel_agrees_with_a_searched_list(void **state)
+/* Returns how many calls ended amid a turn. */
+static uint64_t run_model(unsigned spread_max)
 {
-    (void)state;
     struct model *model = calloc(1, sizeof *model);
     assert_non_null(model);
     model->wheel = new_wheel(0);
+    model->wheel->spread_max = spread_max;
     ph_prng_init(&model->prng, 20261122);
     for (int step = 0; step < STEPS; step++) {
         int i = (int)ph_prng_below(&model->prng, TIMERS);
         uint64_t kind = ph_prng_below(&model->prng, 10);
         if (kind < 5)
             arm(model, i);
-        else if (kind < 7) {
-            ph_wheel_cancel(model->wheel, &model->timers[i]);
-            model->order[i] = 0;
-        } else
+        else if (kind < 7)
+            cancel(model, i);
+        else
             advance(model);
         check_next(model);
     }
+    uint64_t pauses = model->pauses;
     free(model->wheel);
     free(model);
+    return pauses;
+}
+
+/* 100,000 random operations: the wheel gives what a search through all timers gives. */
+static void wheel_agrees_with_a_searched_list(void **state)
+{
+    (void)state;
+    assert_int_equal(run_model(PH_WHEEL_SPREAD_MAX), 0);
+    assert_true(run_model(1) > STEPS / 100);
+}
+
+/* No call spreads all of them. The wheel can be cleared meanwhile. */
+static void full_slot_turns_in_several_calls(void **state)
+{
+    (void)state;
+    enum { CALLS = 3, COUNT = CALLS * PH_WHEEL_SPREAD_MAX, DEADLINE = 1 << 16 };
+    struct ph_wheel_timer *timers = calloc(COUNT, sizeof *timers);
+    assert_non_null(timers);
+    struct ph_wheel *wheel = new_wheel(0);
+    for (unsigned i = 0; i < COUNT; i++)
+        ph_wheel_add(wheel, &timers[i], DEADLINE);
+    assert_null(ph_wheel_expire(wheel, DEADLINE));
+    ph_wheel_clear(wheel);
+    for (unsigned i = 0; i < COUNT; i++) {
+        assert_false(ph_wheel_is_armed(&timers[i]));
+        ph_wheel_add(wheel, &timers[i], 2 * DEADLINE);
+    }
+    for (unsigned call = 1; call < CALLS; call++) {
+        assert_null(ph_wheel_expire(wheel, 2 * DEADLINE));
+        assert_int_equal(ph_wheel_next(wheel), 2 * DEADLINE);
+    }
+    for (unsigned i = 0; i < COUNT; i++)
+        assert_ptr_equal(ph_wheel_expire(wheel, 2 * DEADLINE), &timers[i]);
+    free(wheel);
+    free(timers);
 }
 
 /* Whether it was due, near or far. */
@@ -253,6 +313,7 @@ int main(void)
         cmocka_unit_test(equal_deadlines_keep_the_order_of_arming),
         cmocka_unit_test(timers_are_cancelled_and_moved),
         cmocka_unit_test(cleared_wheel_knows_no_timer),
+        cmocka_unit_test(full_slot_turns_in_several_calls),
         cmocka_unit_test(far_jumps_are_cheap),
         cmocka_unit_test(wheel_agrees_with_a_searched_list),
     };
