@@ -77,8 +77,8 @@ void ph_gate_init(struct ph_gate *);
 void ph_gate_fini(struct ph_gate *);
 
 /* Decides about one event. With PH_GATE_HELD the gate keeps it until ph_gate_next returns it. The
- * caller must call ph_gate_next until it returns NULL first, because a new event must not overtake
- * a held one that may pass, too. */
+ * caller must call ph_gate_next until it returns NULL first, or the new event overtakes held ones
+ * that may pass, too. */
 enum ph_gate_verdict ph_gate_admit(struct ph_gate *, struct ph_gated *event, uint64_t now_ms);
 
 /* The oldest held event that may pass now, or NULL. The caller owns it. The search continues where

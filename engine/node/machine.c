@@ -561,10 +561,17 @@ static bool release_one(struct ph_hub *hub, uint64_t now_ms)
     return true;
 }
 
+/* It has passed the hub's queue, and no held event is ordered with it. Releasing them all first
+ * would be one long step. */
+static bool overtakes(const struct ph_event *event)
+{
+    return event->type == PH_EVENT_FRAME && ph_frame_is_heartbeat(&event->frame.bytes);
+}
+
 static __attribute__((noinline)) void ask_gate(struct ph_hub *hub, struct ph_event *event,
                                                uint64_t now_ms)
 {
-    while (release_one(hub, now_ms)) {
+    while (!overtakes(event) && release_one(hub, now_ms)) {
     }
     char full[96];
     switch (ph_gate_admit(&hub->gate, &event->gated, now_ms)) {
