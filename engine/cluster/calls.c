@@ -1,6 +1,7 @@
 /* The calls that other nodes answer, and those that this node answers for them. See calls.h. */
 #include "engine/cluster/calls.h"
 
+#include <limits.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -9,7 +10,7 @@
 #include "engine/base/pool.h"
 #include "engine/cluster/inside.h"
 
-enum { RECORDS_MAX = 1 << 20, TEXT_MAX = 500 };
+enum { RECORDS_MAX = 1 << 20, TEXT_MAX = 500, FAILS_PER_STEP = 256 };
 
 /* The token of a call that goes back: this bit, the slot of its member, the original token. The
  * slot keeps the tokens of different callers apart. */
@@ -21,7 +22,7 @@ struct call {
     struct cds_list_head link;
     struct ph_op *op;
     uint32_t hash;
-    uint16_t member;
+    uint16_t member; /* PH_NO_MEMBER: it was lost */
     bool with_move;
     uint8_t key_length; /* the table expects it right before the key */
     char key[sizeof(uint64_t)];
@@ -117,6 +118,7 @@ void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
 void ph_calls_init(struct ph_calls *calls, uint64_t secret)
 {
     CDS_INIT_LIST_HEAD(&calls->waiting);
+    CDS_INIT_LIST_HEAD(&calls->lost);
     ph_table_init(&calls->by_token, secret);
 }
 
@@ -180,15 +182,40 @@ struct ph_op *ph_calls_take(struct ph_calls *calls, uint64_t token)
     return call ? remove_call(calls, call) : NULL;
 }
 
-void ph_calls_fail(struct ph_hub *hub, uint16_t member, int code, const char *why)
+static void fail(struct ph_hub *hub, struct cds_list_head *list, unsigned most, int code,
+                 const char *why)
+{
+    for (; most && !cds_list_empty(list); most--) {
+        struct call *call = ph_container_of(list->next, struct call, link);
+        ph_hub_finish_op(hub, remove_call(&hub->cluster->mail.calls, call), code, why);
+    }
+}
+
+void ph_calls_work(struct ph_hub *hub)
+{
+    fail(hub, &hub->cluster->mail.calls.lost, ph_hub_slice(hub, FAILS_PER_STEP), PH_ECONNECTION,
+         PH_CALL_LOST);
+}
+
+void ph_calls_lose(struct ph_hub *hub, uint16_t member)
 {
     struct ph_calls *calls = &hub->cluster->mail.calls;
     for (struct cds_list_head *at = calls->waiting.next, *next; at != &calls->waiting; at = next) {
         struct call *call = ph_container_of(at, struct call, link);
         next = at->next;
-        if (member == PH_NO_MEMBER || (call->member == member && !call->with_move))
-            ph_hub_finish_op(hub, remove_call(calls, call), code, why);
+        if (call->member != member || call->with_move)
+            continue;
+        call->member = PH_NO_MEMBER;
+        cds_list_del(at);
+        cds_list_add_tail(at, &calls->lost);
     }
+    ph_calls_work(hub);
+}
+
+void ph_calls_end(struct ph_hub *hub, int code, const char *why)
+{
+    fail(hub, &hub->cluster->mail.calls.lost, UINT_MAX, PH_ECONNECTION, PH_CALL_LOST);
+    fail(hub, &hub->cluster->mail.calls.waiting, UINT_MAX, code, why);
 }
 
 /* The relay's empty answer frees the op of the other node. What that one answers in turn finds no
@@ -200,7 +227,8 @@ struct ph_op *ph_calls_reclaim(struct ph_hub *hub, struct ph_op *op)
         return op;
     struct ph_calls *calls = &hub->cluster->mail.calls;
     struct call *call = find(calls, caller->token & ORIGINAL_MASK);
-    if (!call || !is_from(caller, hub->cluster->members[call->member]))
+    if (!call || call->member == PH_NO_MEMBER ||
+        !is_from(caller, hub->cluster->members[call->member]))
         return op;
     ph_op_complete(op, 0, NULL);
     return remove_call(calls, call);

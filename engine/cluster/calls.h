@@ -24,7 +24,8 @@ struct ph_op;
 
 struct ph_calls {
     struct cds_list_head waiting; /* those that other nodes will answer, oldest first */
-    struct ph_table by_token;     /* the same ones */
+    struct cds_list_head lost;    /* those whose node was lost: they fail in slices */
+    struct ph_table by_token;     /* both */
     uint64_t owed;                /* relays whose result is still to be sent */
 };
 
@@ -37,8 +38,11 @@ uint64_t ph_calls_expect(struct ph_hub *, struct ph_op *, const struct ph_member
 void ph_calls_stay(struct ph_calls *, uint64_t token);
 /* Returns the op, which is not kept any more. NULL: it was answered. */
 struct ph_op *ph_calls_take(struct ph_calls *, uint64_t token);
-/* Fails the calls to a member, or all of them (PH_NO_MEMBER). */
-void ph_calls_fail(struct ph_hub *, uint16_t member, int code, const char *why);
+/* Fails the calls to a member: a slice now, the rest in ph_calls_work. */
+void ph_calls_lose(struct ph_hub *, uint16_t member);
+#define PH_CALL_LOST "the child's node was lost before it answered"
+void ph_calls_work(struct ph_hub *);
+void ph_calls_end(struct ph_hub *, int code, const char *why); /* fails all at once */
 
 struct ph_op *ph_calls_relay(struct ph_hub *, const struct ph_member *, uint64_t token);
 /* If the op is a relay, its result will not be sent: another node answers the call. May be NULL. */

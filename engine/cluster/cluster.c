@@ -57,6 +57,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     CDS_INIT_LIST_HEAD(&cluster->moves.ready);
     CDS_INIT_LIST_HEAD(&cluster->moves.refused);
     ph_retention_init(&cluster->moves.retention);
+    ph_mail_lists_init(&cluster->mail.lists);
     ph_calls_init(&cluster->mail.calls, setup->generation);
     ph_conflicts_init(&cluster->merges.conflicts);
     cluster->timer.fire = timer_fired;
@@ -197,13 +198,16 @@ bool ph_cluster_has_work(const struct ph_hub *hub)
     return hub->cluster && !hub->stopped &&
            (ph_cluster_reconcile_has_work(hub) || ph_moves_waiting(hub) ||
             ph_parting_has_work(&hub->cluster->mail.parting) ||
-            ph_is_due(hub->cluster, PH_DUE_PUBLISH) || ph_cluster_sync_has_work(hub) ||
-            ph_journal_has_work(hub) || (hub->cluster->orders.first && ph_orders_are_due(hub)));
+            ph_mail_has_work(&hub->cluster->mail) || ph_is_due(hub->cluster, PH_DUE_PUBLISH) ||
+            ph_cluster_sync_has_work(hub) || ph_journal_has_work(hub) ||
+            (hub->cluster->orders.first && ph_orders_are_due(hub)));
 }
 
 void ph_cluster_work(struct ph_hub *hub)
 {
     ph_cluster_push_work(hub); /* first, since a move needs the pin on its target */
+    if (ph_mail_has_work(&hub->cluster->mail))
+        ph_mail_work(hub);
     ph_cluster_reconcile_work(hub);
     ph_moves_work_review(hub);
     ph_moves_work_ready(hub);

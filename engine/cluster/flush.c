@@ -85,9 +85,7 @@ bool ph_mail_has_ended(struct ph_hub *hub)
         cluster->mail.flush_ms = hub->now_ms;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         ended &= asks_flush(hub, cluster->members[slot]);
-    for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
-        ended &= !mail->waiting.first;
-    ended &= !cluster->mail.calls.owed;
+    ended &= !ph_mail_lists_hold_messages(&cluster->mail.lists) && !cluster->mail.calls.owed;
     return is_out_of_time(hub) || ended;
 }
 

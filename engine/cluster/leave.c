@@ -189,7 +189,7 @@ static void finish_leave(struct ph_hub *hub)
     ph_cluster_requests_end(hub);
     ph_cluster_leave_drains(hub);
     ph_cluster_goodbye(hub);
-    ph_calls_fail(hub, PH_NO_MEMBER, PH_ECONNECTION, "this node left before the child answered");
+    ph_calls_end(hub, PH_ECONNECTION, "this node left before the child answered");
     cluster->away = true;
     ph_cluster_stand_alone(hub);
     cluster->forgetting = true;

@@ -58,3 +58,16 @@ bool ph_routed_messages_take(struct ph_routed_messages *messages, struct ph_rout
     ph_free(first);
     return true;
 }
+
+void ph_routed_messages_put_first(struct ph_routed_messages *messages,
+                                  struct ph_routed_messages *earlier)
+{
+    if (!earlier->first)
+        return;
+    *earlier->last = messages->first;
+    if (!messages->first)
+        messages->last = earlier->last;
+    messages->first = earlier->first;
+    messages->count += earlier->count;
+    ph_routed_messages_init(earlier);
+}

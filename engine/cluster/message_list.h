@@ -34,5 +34,7 @@ struct ph_routed_messages {
 void ph_routed_messages_init(struct ph_routed_messages *);
 void ph_routed_messages_add(struct ph_routed_messages *, const struct ph_routed_message *copied);
 bool ph_routed_messages_take(struct ph_routed_messages *, struct ph_routed_message *first);
+/* Moves all of `earlier` to the front, in constant time. */
+void ph_routed_messages_put_first(struct ph_routed_messages *, struct ph_routed_messages *earlier);
 
 #endif

@@ -3,6 +3,7 @@
 #include "engine/cluster/messages.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -13,8 +14,9 @@
 
 enum {
     HOPS_MAX = 64,       /* then the nodes disagree on where the child is, and the message waits */
-    OUT_AT_A_TIME = 512, /* waiting messages that are handled in one step */
-    OUT_BYTES = 4 << 20, /* and how much of them goes to one member */
+    OUT_AT_A_TIME = 512, /* waiting messages that are handled in one step, of all children, */
+    OUT_AT_LEAST = 2,    /* beside so many at each look, so that no child starves */
+    OUT_BYTES = 4 << 20, /* how much of them goes to one member */
     RECORDS_MAX = 1 << 20,
     /* Number and size of the waiting calls that go with a state. */
     CALLS_ALONG = 32,
@@ -43,7 +45,6 @@ uint32_t ph_mail_next_route_key(struct ph_cluster *cluster)
 
 static struct ph_mail *mail_of(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_cluster *cluster = hub->cluster;
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     if (mail)
         return mail;
@@ -51,21 +52,22 @@ static struct ph_mail *mail_of(struct ph_hub *hub, struct ph_entry *entry)
     mail->entry = entry;
     mail->anew = !entry->moved_here && !entry->returned && !entry->sole;
     ph_routed_messages_init(&mail->waiting);
-    mail->next = cluster->mail.mails;
-    mail->link = &cluster->mail.mails;
-    if (mail->next)
-        mail->next->link = &mail->next;
-    cluster->mail.mails = mail;
+    ph_mail_lists_add(&hub->cluster->mail.lists, mail);
     return mail;
 }
 
-static void free_mail(struct ph_mail *mail)
+static void free_mail(struct ph_hub *hub, struct ph_mail *mail)
 {
-    *mail->link = mail->next;
-    if (mail->next)
-        mail->next->link = mail->link;
+    ph_mail_lists_remove(&hub->cluster->mail.lists, mail);
     ph_entry_edit(mail->entry)->mail = NULL;
     ph_free(mail);
+}
+
+/* Follows each change that can make the mail of an entry wait. */
+static void file(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->mail)
+        ph_mail_lists_file(&hub->cluster->mail.lists, ph_entry_rare(entry)->mail);
 }
 
 static void drop(struct ph_hub *hub, struct ph_routed_message *message, int code, const char *why)
@@ -84,25 +86,18 @@ static void silence(const struct ph_routed_message *message)
         ph_calls_silence(message->box->op);
 }
 
-static void drop_all(struct ph_hub *hub, struct ph_routed_messages *messages, int code,
-                     const char *why)
-{
-    struct ph_routed_message message;
-    while (ph_routed_messages_take(messages, &message))
-        drop(hub, &message, code, why);
-}
-
 void ph_mail_drop(struct ph_hub *hub, struct ph_entry *entry, int code, const char *why)
 {
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     if (!mail)
         return;
     ph_order_take_early(hub, mail, &mail->waiting);
-    drop_all(hub, &mail->waiting, code, why);
+    ph_refused_add(hub, &mail->waiting, code, why);
     /* A start may keep an instance that is moving, but its receive sequences are gone. */
     mail->stream = 0;
     if (!entry->has_child)
-        free_mail(mail);
+        free_mail(hub, mail);
+    file(hub, entry);
 }
 
 /* ---- Where a message goes -------------------------------------------------------------------- */
@@ -184,24 +179,20 @@ static uint64_t give_up(struct ph_hub *hub, struct ph_mail *mail)
 static void look_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     (void)timer;
-    uint64_t next_ms = PH_NEVER;
-    for (struct ph_mail *mail = hub->cluster->mail.mails; mail; mail = mail->next) {
-        uint64_t when_ms = give_up(hub, mail);
-        if (when_ms < next_ms)
-            next_ms = when_ms;
-        ph_cluster_touch(hub, mail->entry);
-    }
-    if (next_ms != PH_NEVER)
-        ph_wheel_add(&hub->wheel, &hub->cluster->mail.timer.timer, next_ms);
+    ph_mail_go_on(hub);
+}
+
+static void look_at(struct ph_hub *hub, uint64_t when_ms)
+{
+    struct ph_hub_timer *timer = &hub->cluster->mail.timer;
+    timer->fire = look_late;
+    if (!ph_wheel_is_armed(&timer->timer) || timer->timer.deadline_ms > when_ms)
+        ph_wheel_add(&hub->wheel, &timer->timer, when_ms);
 }
 
 static void look_again(struct ph_hub *hub, uint64_t after_ms)
 {
-    struct ph_hub_timer *timer = &hub->cluster->mail.timer;
-    uint64_t when_ms = hub->now_ms + after_ms;
-    timer->fire = look_late;
-    if (!ph_wheel_is_armed(&timer->timer) || timer->timer.deadline_ms > when_ms)
-        ph_wheel_add(&hub->wheel, &timer->timer, when_ms);
+    look_at(hub, hub->now_ms + after_ms);
 }
 
 void ph_mail_lost(struct ph_hub *hub, uint16_t member)
@@ -209,9 +200,9 @@ void ph_mail_lost(struct ph_hub *hub, uint16_t member)
     struct ph_cluster *cluster = hub->cluster;
     cluster->mail.lost_ms = hub->now_ms;
     ph_parting_give_up(&cluster->mail.parting);
-    if (cluster->mail.mails) /* missing messages may have been lost */
+    if (cluster->mail.lists.waiting_count) /* missing messages may have been lost */
         look_again(hub, cluster->dead_after_ms);
-    ph_calls_fail(hub, member, PH_ECONNECTION, "the child's node was lost before it answered");
+    ph_calls_lose(hub, member);
 }
 
 /* ---- Receiving and forwarding ---------------------------------------------------------------- */
@@ -312,16 +303,19 @@ static void set_route(struct ph_hub *hub, struct ph_entry *entry)
 
 /* Sends or delivers waiting messages, in order. Returns true if more can follow in the next step.
  * They may be more than a link holds, so the rest stays when that is nearly full. */
-static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
+static bool let_out(struct ph_hub *hub, struct ph_entry *entry, unsigned most)
 {
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     struct ph_routed_message message;
-    for (unsigned left = ph_hub_slice(hub, OUT_AT_A_TIME); left && mail->waiting.first; left--) {
+    for (unsigned count = 0; count < most && mail->waiting.first; count++) {
         enum way way = way_of(hub, entry, &to);
         if (way == WAY_NONE || (way == WAY_AWAY && to->unread.severe))
             return false;
         if (way == WAY_AWAY && to->mail.records.length >= OUT_BYTES)
+            return true;
+        if (count >= OUT_AT_LEAST &&
+            !ph_allowance_take(&hub->cluster->mail.out, hub, OUT_AT_A_TIME))
             return true;
         ph_routed_messages_take(&mail->waiting, &message);
         if (way == WAY_HERE) {
@@ -334,6 +328,15 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
     return mail->waiting.first;
 }
 
+/* Messages may arrive faster than slices let them out. So each one that joins a long queue on its
+ * way out takes more than one from the front. */
+static void keep_up(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (entry->queued &&
+        ph_entry_rare(entry)->mail->waiting.count > ph_hub_slice(hub, OUT_AT_A_TIME))
+        (void)let_out(hub, entry, OUT_AT_LEAST);
+}
+
 /* Without a child here, early messages do not wait for missing ones: they are forwarded, and
  * ordered on the child's node. */
 void ph_mail_look(struct ph_hub *hub, struct ph_entry *entry)
@@ -344,11 +347,13 @@ void ph_mail_look(struct ph_hub *hub, struct ph_entry *entry)
         ph_order_look(hub->cluster, mail);
     if (mail && mail->sequences && !ph_entry_more(entry)->parting && !entry->has_child)
         ph_order_take_early(hub, mail, &mail->waiting);
-    if (mail && mail->waiting.first && way_of(hub, entry, &to) != WAY_NONE && let_out(hub, entry))
+    if (mail && mail->waiting.first && way_of(hub, entry, &to) != WAY_NONE &&
+        let_out(hub, entry, UINT_MAX))
         ph_cluster_touch(hub, entry);
     set_route(hub, entry);
     if (mail && !mail->stream && !mail->sequences && !mail->waiting.first)
-        free_mail(mail);
+        free_mail(hub, mail);
+    file(hub, entry);
 }
 
 void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
@@ -375,15 +380,30 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         receive(hub, entry, message);
     else
         send_to(hub, to, entry, message);
+    if (behind && !circles)
+        keep_up(hub, entry);
     if (entry->has_child)
         set_route(hub, entry);
+    file(hub, entry);
 }
 
 void ph_mail_go_on(struct ph_hub *hub)
 {
-    for (struct ph_mail *mail = hub->cluster->mail.mails; mail; mail = mail->next)
-        if (mail->waiting.first)
-            ph_cluster_touch(hub, mail->entry);
+    ph_mail_lists_begin_round(&hub->cluster->mail.lists);
+}
+
+void ph_mail_work(struct ph_hub *hub)
+{
+    struct ph_mail *mail;
+    for (unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
+         left && (mail = ph_mail_lists_visit(&hub->cluster->mail.lists)); left--) {
+        uint64_t next_ms = give_up(hub, mail);
+        if (next_ms != PH_NEVER)
+            look_at(hub, next_ms);
+        ph_cluster_touch(hub, mail->entry);
+    }
+    ph_refused_work(hub);
+    ph_calls_work(hub);
 }
 
 /* ---- A child comes and goes ------------------------------------------------------------------ */
@@ -440,16 +460,12 @@ static void take_unread(struct ph_child *child, struct ph_routed_messages *unrea
 }
 
 /* Puts the unread messages before all that wait, because they were sent earlier. */
-static void put_first(struct ph_mail *mail, struct ph_routed_messages *unread)
+static void put_first(struct ph_hub *hub, struct ph_entry *entry, struct ph_routed_messages *unread)
 {
     if (!unread->first)
         return;
-    *unread->last = mail->waiting.first;
-    if (!mail->waiting.first)
-        mail->waiting.last = unread->last;
-    mail->waiting.first = unread->first;
-    mail->waiting.count += unread->count;
-    ph_routed_messages_init(unread);
+    ph_routed_messages_put_first(&mail_of(hub, entry)->waiting, unread);
+    file(hub, entry);
 }
 
 void ph_mail_collect(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
@@ -457,34 +473,44 @@ void ph_mail_collect(struct ph_hub *hub, struct ph_entry *entry, struct ph_child
     struct ph_routed_messages unread;
     ph_routed_messages_init(&unread);
     take_unread(child, &unread);
-    if (unread.first)
-        put_first(mail_of(hub, entry), &unread);
+    put_first(hub, entry, &unread);
 }
 
 void ph_mail_refuse_unread(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_routed_messages unread;
-    ph_routed_messages_init(&unread);
-    take_unread(child, &unread);
-    drop_all(hub, &unread, PH_EGONE, PH_MAIL_UNREAD);
+    struct ph_queue unread;
+    ph_queue_init(&unread);
+    ph_child_kind(child)->forward(child, &unread);
+    ph_refused_add_boxes(hub, &unread, PH_EGONE, PH_MAIL_UNREAD);
+}
+
+static void end_mail(struct ph_hub *hub, struct ph_mail *mail)
+{
+    struct ph_routed_message message;
+    ph_order_take_early(hub, mail, &mail->waiting);
+    while (ph_routed_messages_take(&mail->waiting, &message)) {
+        silence(&message); /* nobody is left to send the answers */
+        drop(hub, &message, PH_ESTOPPING, "the hub is ending");
+    }
 }
 
 void ph_mail_end(struct ph_hub *hub)
 {
-    for (struct ph_mail *mail = hub->cluster->mail.mails; mail; mail = mail->next) {
-        ph_order_take_early(hub, mail, &mail->waiting);
-        for (struct ph_routed_message *at = mail->waiting.first; at; at = at->next)
-            silence(at); /* nobody is left to send the answers */
-        drop_all(hub, &mail->waiting, PH_ESTOPPING, "the hub is ending");
-    }
-    ph_calls_fail(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
+    struct ph_mail_lists *lists = &hub->cluster->mail.lists;
+    ph_mail_lists_begin_round(lists);
+    for (struct ph_mail *mail; (mail = ph_mail_lists_visit(lists));)
+        end_mail(hub, mail);
+    ph_refused_end(hub);
+    ph_calls_end(hub, PH_ESTOPPING, "the hub is ending");
 }
 
 void ph_mail_fini(struct ph_hub *hub)
 {
     ph_mail_end(hub);
-    while (hub->cluster->mail.mails)
-        free_mail(hub->cluster->mail.mails);
+    for (struct ph_mail *mail; (mail = ph_mail_lists_next(&hub->cluster->mail.lists, NULL));) {
+        end_mail(hub, mail);
+        free_mail(hub, mail);
+    }
     ph_calls_fini(hub);
 }
 
@@ -526,6 +552,7 @@ static void take_calls_along(struct ph_hub *hub, struct ph_child *child,
     }
     while (ph_routed_messages_take(&due, &call))
         ph_routed_messages_add(unread, &(struct ph_routed_message){.box = call.box});
+    file(hub, entry);
 }
 
 void ph_mail_take_unread(struct ph_hub *hub, struct ph_child *child, uint16_t member,
@@ -564,8 +591,7 @@ void ph_mail_give_back(struct ph_hub *hub, struct ph_entry *entry, struct ph_chi
     struct ph_routed_message message;
     take_back_calls(hub, unread);
     if (!child) {
-        if (unread->first)
-            put_first(mail_of(hub, entry), unread);
+        put_first(hub, entry, unread);
         return;
     }
     take_unread(child, unread); /* messages that arrived since then come after them */
@@ -588,7 +614,7 @@ void ph_mail_lose_unread(struct ph_hub *hub, struct ph_routed_messages *unread)
     struct ph_routed_message message;
     take_back_calls(hub, unread);
     while (ph_routed_messages_take(unread, &message))
-        drop(hub, &message, PH_ECONNECTION, "the child's node was lost before it answered");
+        drop(hub, &message, PH_ECONNECTION, PH_CALL_LOST);
 }
 
 /* Per message: number of its call (0: none), bytes. */

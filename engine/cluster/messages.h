@@ -9,6 +9,8 @@
  *   message_order.c   the order: messages of one node to one child are handled once, in the order
  *                     in which they were sent
  *   congestion.c      the limit: how much another node has not read yet
+ *   mail_lists.c      which children have messages that wait
+ *   refused.c         messages whose child is gone
  *   calls.c           the way of an answer back to its caller
  *   parting.c         the last messages of an instance that has left
  *   flush.c           the end: nothing is in transit to a node that leaves
@@ -28,8 +30,10 @@
 #include "engine/base/pack.h"
 #include "engine/child/kind.h"
 #include "engine/cluster/calls.h"
+#include "engine/cluster/mail_lists.h"
 #include "engine/cluster/message_list.h"
 #include "engine/cluster/parting.h"
+#include "engine/cluster/refused.h"
 #include "engine/hub/hooks.h"
 
 struct ph_cluster;
@@ -53,7 +57,7 @@ struct ph_sequence {
 /* What the messages to one child need on this node, whether the child is here or not. */
 struct ph_mail {
     struct ph_entry *entry;
-    struct ph_mail *next, **link; /* list of all, see ph_mail_desk */
+    struct ph_mail_place place;
     /* This node's own send sequence to the child. */
     uint64_t stream;             /* its number; 0: there is none */
     uint64_t renewals, returns;  /* those of the hub when it began */
@@ -71,7 +75,9 @@ struct ph_mail {
 
 /* The messages of a hub. */
 struct ph_mail_desk {
-    struct ph_mail *mails;     /* of all children that have some */
+    struct ph_mail_lists lists;
+    struct ph_allowance out; /* of waiting messages that go on */
+    struct ph_refused refused;
     struct ph_hub_timer timer; /* gives up missing messages, and tries again to send waiting ones */
     struct ph_parting parting;
     uint64_t flush_ms;          /* when the other nodes were asked for the flush; 0: not yet */
@@ -150,6 +156,12 @@ void ph_mail_disown(struct ph_routed_messages *);
 void ph_mail_go_on(struct ph_hub *); /* a member is linked, or has room again: sends what waits */
 void ph_mail_drop(struct ph_hub *, struct ph_entry *, int code, const char *why); /* all of them */
 void ph_mail_lost(struct ph_hub *, uint16_t member);
+static inline bool ph_mail_has_work(const struct ph_mail_desk *desk)
+{
+    return desk->lists.round_left || desk->refused.first ||
+           desk->calls.lost.next != &desk->calls.lost;
+}
+void ph_mail_work(struct ph_hub *);
 void ph_mail_end(struct ph_hub *); /* of the hub: messages and calls that wait fail */
 void ph_mail_fini(struct ph_hub *);
 

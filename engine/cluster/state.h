@@ -167,7 +167,7 @@ struct ph_cluster {
     struct ph_pending *pendings;
     bool outcome_is_late; /* a start may wait for the outcome of a child that has ended */
 
-    /* By messages.c, message_order.c, calls.c, parting.c, flush.c, congestion.c: */
+    /* By messages.c, message_order.c, calls.c, parting.c, flush.c, congestion.c, refused.c: */
     struct ph_mail_desk mail;
 
     /* By move.c, moves.c, move_batch.c, move_budget.c, move_source.c, move_target.c, move_window.c:

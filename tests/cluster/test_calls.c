@@ -425,7 +425,8 @@ static void former_senders_are_forgotten(void **state)
     fc_run(c, FORGOTTEN_MS);
     fc_send(c, THIRD, id, "now");
     fc_run(c, 10);
-    const struct ph_mail *mail = fc_hub(c, SOURCE)->hub.cluster->mail.mails;
+    const struct ph_mail *mail =
+        ph_mail_lists_next(&fc_hub(c, SOURCE)->hub.cluster->mail.lists, NULL);
     assert_non_null(mail->sequences);
     assert_null(mail->sequences->next);
 }

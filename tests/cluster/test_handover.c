@@ -157,7 +157,8 @@ static void check(struct run *run)
         const struct ph_cluster *cluster = fc_hub(run->c, node)->hub.cluster;
         CHECK(run, cluster->moves.in + cluster->moves.out == 0);
         CHECK(run, cluster->moves.saving + cluster->moves.bytes + cluster->moves.copies_bytes == 0);
-        for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
+        for (const struct ph_mail *mail = NULL;
+             (mail = ph_mail_lists_next(&cluster->mail.lists, mail));)
             CHECK(run, !mail->waiting.first && !mail->early);
     }
 }

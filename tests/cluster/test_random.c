@@ -233,7 +233,8 @@ static void end(struct run *run)
     for (unsigned node = 0; node < FC_NODES; node++) {
         const struct ph_cluster *cluster = fc_hub(run->c, node)->hub.cluster;
         bool waits = false;
-        for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
+        for (const struct ph_mail *mail = NULL;
+             (mail = ph_mail_lists_next(&cluster->mail.lists, mail));)
             waits |= mail->waiting.first || mail->early || ph_entry_more(mail->entry)->parting;
         if (cluster->moves.in || cluster->moves.out || cluster->pendings || waits)
             fail_msg("seed %llu: something is pending on n%u", (unsigned long long)run->seed,

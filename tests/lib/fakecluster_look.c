@@ -378,7 +378,7 @@ void fc_assert_at_rest(struct fake_cluster *cluster)
         ph_rcu_enter();
         ph_directory_each_rcu(of->directory, assert_slim, NULL);
         ph_rcu_exit();
-        for (const struct ph_mail *mail = of->mail.mails; mail; mail = mail->next)
+        for (const struct ph_mail *mail = NULL; (mail = ph_mail_lists_next(&of->mail.lists, mail));)
             assert_true(!mail->waiting.first && !mail->early &&
                         !ph_entry_more(mail->entry)->parting);
     }

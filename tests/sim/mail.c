@@ -326,9 +326,12 @@ static void check_wait(const struct sim_hub *hub, const struct ph_sequence *sequ
 void sim_mail_check_waits(const struct sim_hub *hub)
 {
     const struct ph_mail_desk *desk = &hub->hub.cluster->mail;
-    if (!desk->early || !are_starts_known(&hub->node->sim->config))
-        return;
-    for (const struct ph_mail *mail = desk->mails; mail; mail = mail->next)
-        for (const struct ph_sequence *at = mail->sequences; at; at = at->next)
+    bool checks = desk->early && are_starts_known(&hub->node->sim->config);
+    for (const struct ph_mail *mail = NULL; (mail = ph_mail_lists_next(&desk->lists, mail));) {
+        if (!mail->place.waits && ph_mail_waits(mail))
+            sim_fail(hub->node->sim, "messages to %s wait on %s, where no round visits them",
+                     mail->entry->id, hub->node->name);
+        for (const struct ph_sequence *at = mail->sequences; checks && at; at = at->next)
             check_wait(hub, at);
+    }
 }

@@ -1,0 +1,245 @@
+/* Work that grows with the number of messages or held events takes many steps, and is completed. */
+#include "tests/lib/fakecluster.h"
+
+#include <limits.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "engine/cluster/frames.h"
+
+enum { SENDER, RECEIVER, MANY = 20000, STEP_MAX = 1024 };
+
+static struct ph_mail_desk *desk_of(struct fake_cluster *c, unsigned node)
+{
+    return &fc_hub(c, node)->hub.cluster->mail;
+}
+
+/* Each step of its work takes a millisecond then, with slices of the usual size. */
+static void step_slowly(struct fake_cluster *c, unsigned node)
+{
+    fc_hub(c, node)->hub.slice_max = UINT_MAX;
+}
+
+static struct fake_cluster *create_with(unsigned children)
+{
+    char ids[32];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    snprintf(ids, sizeof ids, "c-[1..%u]", children);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SENDER), ids, "on=n2"), 1000), 0);
+    fc_settle(c);
+    return c;
+}
+
+/* Numbered messages, to the children in turn. */
+static void send_range(struct fake_cluster *c, unsigned first, unsigned count, unsigned children)
+{
+    char id[16], text[16];
+    for (unsigned number = first; number < first + count; number++) {
+        snprintf(id, sizeof id, "c-%u", 1 + number % children);
+        snprintf(text, sizeof text, "%u", number);
+        fc_send(c, SENDER, id, text);
+    }
+}
+
+static void fill_link(struct fake_cluster *c, bool full)
+{
+    struct ph_unread *unread = &fc_hub(c, SENDER)->hub.cluster->members[1]->unread;
+    unread->severe = unread->overflows = full;
+    unread->eased = !full;
+}
+
+static void hold_messages(struct fake_cluster *c, unsigned children)
+{
+    fill_link(c, true);
+    send_range(c, 0, MANY, children);
+    fc_run(c, 10);
+    step_slowly(c, SENDER);
+}
+
+static size_t heard(const struct fake_cluster *c)
+{
+    return c->nodes[RECEIVER]->heard_count;
+}
+
+static void release_until_heard(struct fake_cluster *c)
+{
+    fill_link(c, false);
+    for (unsigned ms = 0; ms < 10000 && !heard(c); ms++)
+        fc_run(c, 1);
+}
+
+static void assert_heard_in_order(const struct fake_cluster *c, unsigned count, unsigned children)
+{
+    unsigned long *next = calloc(children, sizeof *next);
+    assert_non_null(next);
+    assert_int_equal(heard(c), count);
+    for (size_t i = 0; i < count; i++) {
+        unsigned long number = strtoul(c->nodes[RECEIVER]->heard[i].text, NULL, 10);
+        assert_int_equal(number / children, next[number % children]++);
+    }
+    free(next);
+}
+
+/* Whether they wait for one child, for fewer than a slice has, or for more. */
+static void waiting_messages_go_on_in_slices(void **state)
+{
+    (void)state;
+    for (unsigned children = 1; children <= 2500; children *= 50) {
+        struct fake_cluster *c = create_with(children);
+        hold_messages(c, children);
+        release_until_heard(c);
+        for (size_t ms = 0, before = 0; ms < 1000; ms++) {
+            assert_in_range(heard(c) - before, 0, STEP_MAX);
+            before = heard(c);
+            fc_run(c, 1);
+        }
+        assert_heard_in_order(c, MANY, children);
+        fc_assert_at_rest(c);
+        fc_destroy(c);
+    }
+}
+
+/* More come in each step than a slice has. */
+static void queue_shrinks_under_a_flood(void **state)
+{
+    (void)state;
+    enum { PER_STEP = 4 * STEP_MAX, STEPS = 8 };
+    struct fake_cluster *c = create_with(1);
+    hold_messages(c, 1);
+    release_until_heard(c);
+    for (unsigned step = 0; step < STEPS; step++) {
+        send_range(c, MANY + step * PER_STEP, PER_STEP, 1);
+        fc_run(c, 1);
+    }
+    assert_true(heard(c) > MANY + (STEPS - 2) * PER_STEP);
+    fc_run(c, 100);
+    assert_heard_in_order(c, MANY + STEPS * PER_STEP, 1);
+    fc_destroy(c);
+}
+
+/* Both nodes keep a record for each child that has had a message, but need not look at it. */
+static void delivered_messages_leave_no_work(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1000);
+    hold_messages(c, 1000);
+    assert_int_equal(desk_of(c, SENDER)->lists.waiting_count, 1000);
+    release_until_heard(c);
+    fc_run(c, 1000);
+    for (unsigned node = SENDER; node <= RECEIVER; node++) {
+        assert_non_null(ph_mail_lists_next(&desk_of(c, node)->lists, NULL));
+        ph_mail_go_on(&fc_hub(c, node)->hub);
+        assert_false(ph_mail_has_work(desk_of(c, node)));
+    }
+    fc_destroy(c);
+}
+
+/* Leaves many messages and then a call on that node: unread, or held for a full link. */
+static struct ph_op *pile_up(struct fake_cluster *c, unsigned node)
+{
+    c->nodes[RECEIVER]->mute = true;
+    fill_link(c, node == SENDER);
+    send_range(c, 0, MANY, 1);
+    struct ph_op *call = fc_call(c, SENDER, "c-1", "last");
+    fc_run(c, 10);
+    step_slowly(c, node);
+    return call;
+}
+
+/* The last one is a call, which is answered. */
+static void messages_of_a_stopped_child_fail_in_slices(void **state)
+{
+    (void)state;
+    for (unsigned node = SENDER; node <= RECEIVER; node++) {
+        struct fake_cluster *c = create_with(1);
+        struct ph_op *call = pile_up(c, node);
+        fake_stop(fc_hub(c, !node), "c-1");
+        for (uint64_t ms = 0, before = 0; ms < 100; ms++) {
+            fc_run(c, 1);
+            assert_in_range(desk_of(c, node)->dropped - before, 0, 2 * STEP_MAX);
+            before = desk_of(c, node)->dropped;
+        }
+        assert_int_equal(desk_of(c, node)->dropped, MANY + 1);
+        assert_int_equal(fake_code(call), node == SENDER ? PH_ENOTFOUND : PH_EGONE);
+        fc_assert_at_rest(c);
+        fc_destroy(c);
+    }
+}
+
+/* The hub ends before the slices have reached the call. */
+static void end_of_the_hub_answers_what_a_stop_has_left(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1);
+    struct ph_op *call = pile_up(c, SENDER);
+    fake_stop(fc_hub(c, RECEIVER), "c-1");
+    fc_hub(c, SENDER)->hub.slice_max = 4;
+    fc_run(c, 10);
+    assert_int_equal(fake_code(call), 1);
+    struct ph_op *end;
+    fake_submit(fc_hub(c, SENDER), fake_event(fc_hub(c, SENDER), PH_EVENT_SHUTDOWN, &end));
+    assert_int_equal(fc_wait(c, end, 1000), 0);
+    assert_int_equal(fake_code(call), PH_ENOTFOUND);
+    fc_destroy(c);
+}
+
+/* The oldest fails first. */
+static void calls_to_a_lost_node_fail_in_slices(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1);
+    c->pipes[RECEIVER][SENDER].stream_ms = 1000;
+    struct ph_op *first = fc_call(c, SENDER, "c-1", "call"), *last = NULL;
+    for (unsigned i = 0; i < 2 * STEP_MAX; i++)
+        last = fc_call(c, SENDER, "c-1", "call");
+    fc_run(c, 10);
+    step_slowly(c, SENDER);
+    fc_kill(c, RECEIVER, false);
+    assert_int_equal(fc_wait(c, first, 10000), PH_ECONNECTION);
+    assert_int_equal(fake_code(last), 1);
+    assert_int_equal(fc_wait(c, last, 100), PH_ECONNECTION);
+    fc_destroy(c);
+}
+
+/* A real node reads heartbeats at any time, and other frames only after the release. */
+static void heartbeat_does_not_hurry_the_gate(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct fake_hub *hub = fc_hub(c, SENDER);
+    c->drop[PH_FRAME_HEARTBEAT] = 1;
+    fc_run(c, 2000);
+    struct ph_event *heartbeat = ph_event_create(PH_EVENT_FRAME);
+    heartbeat->frame.bytes = ph_text_take(&c->lost);
+    assert_true(ph_frame_is_heartbeat(&heartbeat->frame.bytes));
+    fake_lock(hub, "upgrade", 50, 0);
+    for (unsigned i = 0; i < STEP_MAX; i++)
+        fake_dispatch(hub, "held", 0);
+    struct ph_op *unlock;
+    struct ph_event *event = fake_event(hub, PH_EVENT_UNLOCK, &unlock);
+    snprintf(event->lock.name, sizeof event->lock.name, "upgrade");
+    fake_submit(hub, event);
+    fake_submit(hub, heartbeat);
+    assert_int_equal(fake_count_records(hub, "held"), 0);
+    fake_work(hub);
+    assert_int_equal(fake_count_records(hub, "held"), STEP_MAX);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(waiting_messages_go_on_in_slices),
+        cmocka_unit_test(queue_shrinks_under_a_flood),
+        cmocka_unit_test(delivered_messages_leave_no_work),
+        cmocka_unit_test(messages_of_a_stopped_child_fail_in_slices),
+        cmocka_unit_test(end_of_the_hub_answers_what_a_stop_has_left),
+        cmocka_unit_test(calls_to_a_lost_node_fail_in_slices),
+        cmocka_unit_test(heartbeat_does_not_hurry_the_gate),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
