@@ -127,7 +127,8 @@ static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry
 
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
  * those come first, while a child is paused for a move, and for the successor of an instance. */
-static enum way way_of(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member **to)
+static inline enum way way_of(struct ph_hub *hub, const struct ph_entry *entry,
+                              struct ph_member **to)
 {
     if (ph_entry_more(entry)->parting)
         return WAY_NONE;
@@ -343,17 +344,20 @@ void ph_mail_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
-    if (mail)
-        ph_order_look(hub->cluster, mail);
-    if (mail && mail->sequences && !ph_entry_more(entry)->parting && !entry->has_child)
+    if (!mail) {
+        set_route(hub, entry);
+        return;
+    }
+    ph_order_look(hub->cluster, mail);
+    if (mail->sequences && !ph_entry_more(entry)->parting && !entry->has_child)
         ph_order_take_early(hub, mail, &mail->waiting);
-    if (mail && mail->waiting.first && way_of(hub, entry, &to) != WAY_NONE &&
-        let_out(hub, entry, UINT_MAX))
+    if (mail->waiting.first && way_of(hub, entry, &to) != WAY_NONE && let_out(hub, entry, UINT_MAX))
         ph_cluster_touch(hub, entry);
     set_route(hub, entry);
-    if (mail && !mail->stream && !mail->sequences && !mail->waiting.first)
+    if (!mail->stream && !mail->sequences && !mail->waiting.first)
         free_mail(hub, mail);
-    file(hub, entry);
+    else
+        file(hub, entry);
 }
 
 void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
