@@ -22,7 +22,7 @@ struct call {
     struct cds_list_head link;
     struct ph_op *op;
     uint32_t hash;
-    uint16_t member; /* PH_NO_MEMBER: it was lost */
+    uint16_t member;
     bool with_move;
     uint8_t key_length; /* the table expects it right before the key */
     char key[sizeof(uint64_t)];
@@ -117,7 +117,9 @@ void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
 
 void ph_calls_init(struct ph_calls *calls, uint64_t secret)
 {
-    CDS_INIT_LIST_HEAD(&calls->waiting);
+    for (unsigned slot = 0; slot < PH_MEMBERS_MAX; slot++)
+        CDS_INIT_LIST_HEAD(&calls->to_member[slot]);
+    CDS_INIT_LIST_HEAD(&calls->moving);
     CDS_INIT_LIST_HEAD(&calls->lost);
     ph_table_init(&calls->by_token, secret);
 }
@@ -156,15 +158,18 @@ uint64_t ph_calls_expect(struct ph_hub *hub, struct ph_op *op, const struct ph_m
     struct ph_table_place place = ph_table_seek(&calls->by_token, call->key, sizeof token);
     call->hash = place.hash;
     ph_table_put(&calls->by_token, place, call->key);
-    cds_list_add_tail(&call->link, &calls->waiting);
+    cds_list_add_tail(&call->link, with_move ? &calls->moving : &calls->to_member[member->slot]);
     return token;
 }
 
 void ph_calls_stay(struct ph_calls *calls, uint64_t token)
 {
     struct call *call = find(calls, token);
-    if (call)
-        call->with_move = false;
+    if (!call || !call->with_move)
+        return;
+    call->with_move = false;
+    cds_list_del(&call->link);
+    cds_list_add_tail(&call->link, &calls->to_member[call->member]);
 }
 
 static struct ph_op *remove_call(struct ph_calls *calls, struct call *call)
@@ -200,22 +205,18 @@ void ph_calls_work(struct ph_hub *hub)
 void ph_calls_lose(struct ph_hub *hub, uint16_t member)
 {
     struct ph_calls *calls = &hub->cluster->mail.calls;
-    for (struct cds_list_head *at = calls->waiting.next, *next; at != &calls->waiting; at = next) {
-        struct call *call = ph_container_of(at, struct call, link);
-        next = at->next;
-        if (call->member != member || call->with_move)
-            continue;
-        call->member = PH_NO_MEMBER;
-        cds_list_del(at);
-        cds_list_add_tail(at, &calls->lost);
-    }
+    cds_list_splice(&calls->to_member[member], calls->lost.prev); /* behind the last */
+    CDS_INIT_LIST_HEAD(&calls->to_member[member]);
     ph_calls_work(hub);
 }
 
 void ph_calls_end(struct ph_hub *hub, int code, const char *why)
 {
-    fail(hub, &hub->cluster->mail.calls.lost, UINT_MAX, PH_ECONNECTION, PH_CALL_LOST);
-    fail(hub, &hub->cluster->mail.calls.waiting, UINT_MAX, code, why);
+    struct ph_calls *calls = &hub->cluster->mail.calls;
+    fail(hub, &calls->lost, UINT_MAX, PH_ECONNECTION, PH_CALL_LOST);
+    fail(hub, &calls->moving, UINT_MAX, code, why);
+    for (unsigned slot = 0; slot < PH_MEMBERS_MAX; slot++)
+        fail(hub, &calls->to_member[slot], UINT_MAX, code, why);
 }
 
 /* The relay's empty answer frees the op of the other node. What that one answers in turn finds no
@@ -227,8 +228,7 @@ struct ph_op *ph_calls_reclaim(struct ph_hub *hub, struct ph_op *op)
         return op;
     struct ph_calls *calls = &hub->cluster->mail.calls;
     struct call *call = find(calls, caller->token & ORIGINAL_MASK);
-    if (!call || call->member == PH_NO_MEMBER ||
-        !is_from(caller, hub->cluster->members[call->member]))
+    if (!call || !is_from(caller, hub->cluster->members[call->member]))
         return op;
     ph_op_complete(op, 0, NULL);
     return remove_call(calls, call);

@@ -16,17 +16,20 @@
 #include <stdint.h>
 #include <urcu/list.h>
 
+#include "engine/base/limits.h"
 #include "engine/base/table.h"
 
 struct ph_hub;
 struct ph_member;
 struct ph_op;
 
+/* The calls that other nodes will answer are in the table and in one list each, oldest first. */
 struct ph_calls {
-    struct cds_list_head waiting; /* those that other nodes will answer, oldest first */
-    struct cds_list_head lost;    /* those whose node was lost: they fail in slices */
-    struct ph_table by_token;     /* both */
-    uint64_t owed;                /* relays whose result is still to be sent */
+    struct ph_table by_token;
+    struct cds_list_head to_member[PH_MEMBERS_MAX]; /* by slot */
+    struct cds_list_head moving;                    /* with their child */
+    struct cds_list_head lost;                      /* with their member; they fail in slices */
+    uint64_t owed;                                  /* relays whose result is still to be sent */
 };
 
 void ph_calls_init(struct ph_calls *, uint64_t secret);
