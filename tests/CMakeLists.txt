@@ -556,7 +556,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   set_tests_properties(accept/cluster_grow accept/cluster_pause accept/cluster_partition
     accept/cluster_heal accept/cluster_bytes accept/cluster_steps PROPERTIES RUN_SERIAL TRUE)
 endif()
-set_tests_properties(accept/many accept/idle accept/blocked PROPERTIES RUN_SERIAL TRUE)
+set_tests_properties(accept/many accept/blocked PROPERTIES RUN_SERIAL TRUE)
 
 # The library as embedders get it, the node as a service, and what is installed.
 ph_test(contract abi ph_flags)

@@ -24,6 +24,7 @@ static struct side {
     struct ph_hub *hub;
 } source, target;
 
+static const char *children; /* the ids that the test has started */
 static struct ph_loop_wire *wire;
 static atomic_bool held, released;
 static _Atomic uint64_t seen; /* children that a step has found */
@@ -76,15 +77,15 @@ static bool has_settled(void *hub)
 
 static struct ph_op *move_all(const char *to)
 {
-    struct ph_ids ids = real_ids(IDS);
+    struct ph_ids ids = real_ids(children);
     struct ph_op *op;
     assert_int_equal(ph_migrate(source.hub, &ids, to, PH_MOVE_COLD, &op, NULL), 0);
     return op;
 }
 
-static int set_up(void **state)
+static int begin_with(const char *ids)
 {
-    (void)state;
+    children = ids;
     held = released = false;
     seen = UINT64_MAX;
     floods = 0;
@@ -92,7 +93,7 @@ static int set_up(void **state)
     source = begin("a", "loop://a", NULL);
     target = begin("b", "loop://b", "loop://a");
     assert_true(eventually(has_settled, source.hub, REAL_SOON_MS));
-    real_start(source.hub, IDS, real_spec("module=counter"));
+    real_start(source.hub, ids, real_spec("module=counter"));
     /* A node that has saved no state yet would save only a few at a time. */
     assert_int_equal(real_finish(move_all("b")), 0);
     assert_int_equal(real_finish(move_all("a")), 0);
@@ -101,10 +102,22 @@ static int set_up(void **state)
     return 0;
 }
 
+static int set_up_many(void **state)
+{
+    (void)state;
+    return begin_with(IDS);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    return begin_with("w-[1..2]");
+}
+
 static int tear_down(void **state)
 {
     (void)state;
-    real_stop(source.hub, IDS);
+    real_stop(source.hub, children);
     end(&target);
     end(&source);
     ph_loop_wire_destroy(wire);
@@ -309,8 +322,9 @@ static void reset_by_another_hub_fails_a_call(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(target_begins_a_part_at_a_time, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(source_begins_what_a_run_can_finish, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(target_begins_a_part_at_a_time, set_up_many, tear_down),
+        cmocka_unit_test_setup_teardown(source_begins_what_a_run_can_finish, set_up_many,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(heartbeats_pass_a_backlog, set_up, tear_down),
         cmocka_unit_test_setup_teardown(congested_node_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(backlog_of_another_hub_counts, set_up, tear_down),
