@@ -1,50 +1,36 @@
 /* See outdated.h. */
 #include "engine/cluster/outdated.h"
 
-#include <stdlib.h>
-
-#include "engine/base/alloc.h"
+#include "engine/base/id_map.h"
 #include "engine/cluster/inside.h"
 
 struct ph_outdated_child {
-    uint64_t hash;
     bool released;
 };
-
-static int compare(const void *a, const void *b)
-{
-    uint64_t x = ((const struct ph_outdated_child *)a)->hash;
-    uint64_t y = ((const struct ph_outdated_child *)b)->hash;
-    return (x > y) - (x < y);
-}
 
 static struct ph_outdated_child *find(const struct ph_outdated *outdated, const char *id,
                                       size_t length)
 {
-    if (!outdated->count)
-        return NULL;
-    const struct ph_outdated_child wanted = {.hash = ph_name_hash(id, length)};
-    return bsearch(&wanted, outdated->list, outdated->count, sizeof wanted, compare);
+    return outdated->children ? ph_id_map_find(outdated->children, id, length) : NULL;
 }
 
 void ph_cluster_on_outdated(struct ph_hub *hub, struct ph_event *event)
 {
-    const struct ph_ids *ids = &event->start.ids;
     size_t cursor = 0, length;
     if (!hub->cluster)
         return;
     struct ph_outdated *outdated = &hub->cluster->outdated;
-    ph_outdated_fini(outdated);
-    outdated->list = ph_alloc(ids->count * sizeof *outdated->list);
-    for (const char *id; (id = ph_ids_next(ids, &cursor, &length));)
-        outdated->list[outdated->count++].hash = ph_name_hash(id, length);
-    qsort(outdated->list, outdated->count, sizeof *outdated->list, compare);
+    if (!outdated->children)
+        outdated->children = ph_id_map_create(ph_registry_table(hub->registry)->secret,
+                                              sizeof(struct ph_outdated_child));
+    for (const char *id; (id = ph_ids_next(&event->start.ids, &cursor, &length));)
+        (void)ph_id_map_make(outdated->children, id, length);
 }
 
 void ph_cluster_on_released(struct ph_hub *hub, struct ph_event *event)
 {
     size_t cursor = 0, length;
-    if (!hub->cluster || !hub->cluster->outdated.count)
+    if (!hub->cluster || !hub->cluster->outdated.children)
         return;
     for (const char *id; (id = ph_ids_next(&event->start.ids, &cursor, &length));)
         ph_outdated_release(hub, id, length);
@@ -85,6 +71,6 @@ bool ph_outdated_holds(struct ph_hub *hub, const struct ph_entry *entry)
 
 void ph_outdated_fini(struct ph_outdated *outdated)
 {
-    ph_free(outdated->list);
+    ph_id_map_destroy(outdated->children);
     *outdated = (struct ph_outdated){0};
 }

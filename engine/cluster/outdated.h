@@ -16,9 +16,8 @@ struct ph_event;
 struct ph_hub;
 
 struct ph_outdated {
-    struct ph_outdated_child *list; /* sorted by the hashes of the ids */
-    size_t count;
-    bool applied; /* the configuration has posted all its requests */
+    struct ph_id_map *children; /* NULL: none */
+    bool applied;               /* the configuration has posted all its requests */
 };
 
 /* For ph_hub_outdate and ph_hub_release_outdated (host.h). */

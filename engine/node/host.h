@@ -173,7 +173,8 @@ PH_MUST_CHECK int ph_hub_judge(struct ph_hub *, struct ph_ids *, struct ph_spec 
                                const struct ph_start_options *, struct ph_op **op);
 
 /* Before the end of the journal: the lines of these children have changed since it was written, so
- * they wait (engine/cluster/outdated.h). Ids are moved. */
+ * they wait (engine/cluster/outdated.h). Ids are moved. They are noted in one step, so many take
+ * several calls of PH_HUB_BATCH. */
 void ph_hub_outdate(struct ph_hub *, struct ph_ids *);
 /* These need not wait any more. Without ids: all lines have been posted. Ids are moved. */
 void ph_hub_release_outdated(struct ph_hub *, struct ph_ids *);

@@ -329,7 +329,7 @@ void ph_configuration_see_command(struct ph_configuration *configuration,
 }
 
 struct outdated {
-    const char *hub;
+    struct ph_hub *hub;
     struct ph_ids ids;
 };
 
@@ -338,15 +338,18 @@ static void collect_outdated(const void *node, VISIT when, void *arg)
     struct outdated *outdated = arg;
     const struct ph_named_line *line = *(struct ph_named_line *const *)node;
     const char *id = strchr(line->key, '/') + 1;
-    if ((when == postorder || when == leaf) && ph_line_is_in_hub(line, outdated->hub) &&
+    if ((when == postorder || when == leaf) &&
+        ph_line_is_in_hub(line, ph_hub_name(outdated->hub)) &&
         (line->seen ? line->edited : ph_line_is_named(line)))
         (void)!ph_ids_add(&outdated->ids, id, strlen(id));
+    if (outdated->ids.count == PH_HUB_BATCH)
+        ph_hub_outdate(outdated->hub, &outdated->ids);
 }
 
 static void prepare_hub(void *arg, struct ph_hub *hub)
 {
     struct ph_configuration *configuration = arg;
-    struct outdated outdated = {.hub = ph_hub_name(hub)};
+    struct outdated outdated = {.hub = hub};
     ph_line_hooks_prepare(&configuration->seen_hooks, hub, true);
     twalk_r(configuration->lines, collect_outdated, &outdated);
     if (outdated.ids.count)

@@ -44,6 +44,23 @@ cp "$DIR/list" "$DIR/state/configuration"
 begin
 started 'app 3' 'db 1' 'last 1'
 
+# The hub is told of many edited children in parts. Those in the first and the last one wait alike.
+cp "$conf" "$DIR/few"
+end
+{ cat "$DIR/few"; echo 'start m-[1..1200] module=echo'; line z 1; line b 1; } >"$conf"
+begin
+expect_code 0 attach 'wait running = 1205'
+end
+{ cat "$DIR/few"; echo 'start m-[1..1200] module=counter'; line z 2; line b 2; } >"$conf"
+begin
+expect_code 0 attach 'wait running = 1205' 'wait settled'
+eventually have_started 5
+expect "$(printf '%s\n' 'app 3' 'b 2' 'db 1' 'last 1' 'z 2')" sort "$DIR/starts"
+end
+cp "$DIR/few" "$conf"
+begin
+expect_code 0 attach 'wait count = 3'
+
 # A file with a fault stops nothing, so the child of the journal begins when the file has run.
 end
 { line db 1; line app 3; echo 'start last env.X=$UNSET_VARIABLE -- sleep 1000'; } >"$conf"
