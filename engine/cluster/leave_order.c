@@ -1,72 +1,95 @@
 #include "engine/cluster/leave_order.h"
 
-#include <stdlib.h>
-
 #include "engine/base/base.h"
+#include "engine/base/id_map.h"
 #include "engine/cluster/inside.h"
 #include "engine/hub/after.h"
 #include "engine/spec/spec.h"
 
-enum { LOOK_MS = 5, CHILDREN_PER_MS = 500 };
+enum { REST_MS = 5, CHILDREN_PER_MS = 1000, WOKEN_PER_MS = 2048 };
 
 static bool has_instance(const struct ph_child *child)
 {
     return ph_child_state(child) != PH_STATE_BACKOFF && ph_child_state(child) != PH_STATE_FAILED;
 }
 
-static bool note_needs(void *hashes, struct ph_child *child)
+static bool note_needs(void *needed, struct ph_child *child)
 {
     const char *rest = has_instance(child) ? ph_child_spec_rcu(child)->after : NULL, *id;
     size_t length;
-    while (rest && (id = ph_after_next(&rest, &length))) {
-        uint64_t hash = ph_name_hash(id, length);
-        ph_text_append(hashes, (const char *)&hash, sizeof hash);
-    }
+    while (rest && (id = ph_after_next(&rest, &length)))
+        (void)ph_id_map_make(needed, id, length);
     return true;
-}
-
-static int compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
 }
 
 void ph_leave_order_fini(struct ph_leave_order *order)
 {
-    ph_text_fini(&order->needed);
+    ph_id_map_destroy(order->needed);
+    ph_id_map_destroy(order->collected);
+    order->needed = order->collected = NULL;
     ph_ids_fini(&order->waiting);
+    ph_ids_fini(&order->waking);
+}
+
+static void go_on_after(struct ph_hub *hub, struct ph_leave_order *order, uint64_t ms,
+                        void (*next)(struct ph_hub *, struct ph_hub_timer *))
+{
+    order->timer.fire = next;
+    ph_wheel_add(&hub->wheel, &order->timer.timer, hub->now_ms + ms);
+}
+
+static void begin_round(struct ph_hub *hub, struct ph_leave_order *order);
+
+static void end_rest(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    struct ph_leave_order *order = ph_container_of(timer, struct ph_leave_order, timer);
+    if (order->asked)
+        begin_round(hub, order);
+    else
+        ph_leave_order_fini(order);
 }
 
 /* Not by a scan, which would call the hooks of a redistribution each time. */
-static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
+static void wake(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_leave_order *order = ph_container_of(timer, struct ph_leave_order, timer);
-    size_t cursor = 0, length;
-    for (const char *id; (id = ph_ids_next(&order->waiting, &cursor, &length));) {
+    size_t length;
+    for (unsigned left = ph_hub_slice(hub, WOKEN_PER_MS); left; left--) {
+        const char *id = ph_ids_next(&order->waking, &order->cursor, &length);
+        if (!id) {
+            ph_ids_fini(&order->waking);
+            go_on_after(hub, order, REST_MS + hub->snapshot.children / CHILDREN_PER_MS, end_rest);
+            return;
+        }
         struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
         if (entry)
             ph_cluster_touch(hub, entry);
     }
-    ph_leave_order_fini(order);
+    go_on_after(hub, order, 1, wake);
 }
 
-static void collect(struct ph_hub *hub, struct ph_leave_order *order)
+static void collect(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    ph_registry_each_rcu(hub->registry, note_needs, &order->needed);
-    if (order->needed.length)
-        qsort(order->needed.data, order->needed.length / sizeof(uint64_t), sizeof(uint64_t),
-              compare);
-    order->timer.fire = look_again;
-    ph_wheel_add(&hub->wheel, &order->timer.timer,
-                 hub->now_ms + LOOK_MS + hub->snapshot.children / CHILDREN_PER_MS);
+    struct ph_leave_order *order = ph_container_of(timer, struct ph_leave_order, timer);
+    if (ph_registry_each_part(hub->registry, &order->position, note_needs, order->collected)) {
+        go_on_after(hub, order, 1, collect);
+        return;
+    }
+    ph_id_map_destroy(order->needed);
+    order->needed = order->collected;
+    order->collected = NULL;
+    order->asked = false;
+    order->waking = order->waiting;
+    order->waiting = (struct ph_ids){0};
+    order->cursor = 0;
+    wake(hub, timer);
 }
 
-static bool is_needed(const struct ph_leave_order *order, const struct ph_entry *entry)
+static void begin_round(struct ph_hub *hub, struct ph_leave_order *order)
 {
-    uint64_t hash = ph_name_hash(entry->id, entry->id_length);
-    return order->needed.length &&
-           bsearch(&hash, order->needed.data, order->needed.length / sizeof hash, sizeof hash,
-                   compare);
+    order->collected = ph_id_map_create(ph_registry_table(hub->registry)->secret, 1);
+    order->position = 0;
+    collect(hub, &order->timer);
 }
 
 bool ph_leave_order_holds(struct ph_hub *hub, const struct ph_entry *entry)
@@ -77,6 +100,8 @@ bool ph_leave_order_holds(struct ph_hub *hub, const struct ph_entry *entry)
         !ph_directory_has_order(hub->directory) || !has_instance(ph_entry_child(entry)))
         return false;
     if (!ph_wheel_is_armed(&order->timer.timer))
-        collect(hub, order);
-    return is_needed(order, entry) && ph_ids_add(&order->waiting, entry->id, entry->id_length) == 0;
+        begin_round(hub, order);
+    order->asked = true;
+    return (!order->needed || ph_id_map_find(order->needed, entry->id, entry->id_length)) &&
+           ph_ids_add(&order->waiting, entry->id, entry->id_length) == 0;
 }

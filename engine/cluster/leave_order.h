@@ -3,8 +3,9 @@
  * over only to be kept, so it goes down. It waits until no child that needs it has an instance
  * here, for a quarter of shutdown.timeout at most.
  *
- * Only for the hub's actor. While a child waits, the children of this node are read once in 5 ms,
- * and the more seldom the more they are.
+ * Only for the hub's actor. While such children leave, a timer runs rounds: it collects what the
+ * children of this node need, wakes those that wait, and rests for 5 ms, or longer if the children
+ * are many. Collecting and waking take a slice in each millisecond.
  */
 #ifndef PH_ENGINE_CLUSTER_LEAVE_ORDER_H
 #define PH_ENGINE_CLUSTER_LEAVE_ORDER_H
@@ -12,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "engine/base/text.h"
 #include "engine/hub/hooks.h"
 #include "engine/prochub.h"
 
@@ -20,9 +20,13 @@ struct ph_entry;
 struct ph_hub;
 
 struct ph_leave_order {
-    struct ph_hub_timer timer; /* `needed` holds while it is armed */
-    struct ph_text needed;     /* hashes of the ids that children here need, as sorted uint64_t */
-    struct ph_ids waiting;     /* looked at again when the timer fires */
+    struct ph_hub_timer timer;   /* armed during a round */
+    struct ph_id_map *needed;    /* by the children here; NULL: not known yet, so all wait */
+    struct ph_id_map *collected; /* takes its place when the walk is complete */
+    uint64_t position;           /* of that walk */
+    bool asked;                  /* since then; else no round follows */
+    struct ph_ids waiting, waking;
+    size_t cursor; /* in `waking` */
 };
 
 /* For a last move (ph_move_is_last): must it wait? */

@@ -1,4 +1,5 @@
-/* Work that grows with the number of messages or held events takes many steps, and is completed. */
+/* Work that grows with the number of messages, events or children takes many steps, and is
+ * completed. */
 #include "tests/lib/fakecluster.h"
 
 #include <limits.h>
@@ -205,6 +206,32 @@ static void calls_to_a_lost_node_fail_in_slices(void **state)
     fc_destroy(c);
 }
 
+/* Needs are collected in several steps. A child that is looked at meanwhile waits for the result.
+ */
+static void needed_child_outlasts_many_on_a_node_that_leaves(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=cold");
+    struct fake_hub *hub = fc_hub(c, SENDER);
+    assert_int_equal(fc_wait(c, fake_start(hub, "first c-[1..10000] last", "on=n1"), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_start(hub, "web", "on=n1 after=first,last"), 1000), 0);
+    fc_settle(c);
+    c->nodes[SENDER]->lazy = "web";
+    struct ph_op *leave = fc_leave(c, SENDER);
+    unsigned collecting_ms = 0;
+    for (unsigned ms = 0; ms < 500; ms++) {
+        collecting_ms += hub->hub.cluster->moves.leave_order.collected != NULL;
+        fc_run(c, 1);
+    }
+    assert_true(collecting_ms > 1);
+    assert_int_equal(fc_local(c, SENDER), 3);
+    fake_assert_state(hub, "first", PH_STATE_RUNNING);
+    fake_assert_state(hub, "last", PH_STATE_RUNNING);
+    fake_down(hub, "web", PH_EXIT_SIGNAL, 15);
+    assert_int_equal(fc_wait(c, leave, 200), 0);
+    fc_destroy(c);
+}
+
 /* A real node reads heartbeats at any time, and other frames only after the release. */
 static void heartbeat_does_not_hurry_the_gate(void **state)
 {
@@ -239,6 +266,7 @@ int main(void)
         cmocka_unit_test(messages_of_a_stopped_child_fail_in_slices),
         cmocka_unit_test(end_of_the_hub_answers_what_a_stop_has_left),
         cmocka_unit_test(calls_to_a_lost_node_fail_in_slices),
+        cmocka_unit_test(needed_child_outlasts_many_on_a_node_that_leaves),
         cmocka_unit_test(heartbeat_does_not_hurry_the_gate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
