@@ -13,10 +13,13 @@
 #include "engine/cluster/inside.h"
 
 enum {
-    HOPS_MAX = 64,       /* then the nodes disagree on where the child is, and the message waits */
-    OUT_AT_A_TIME = 512, /* waiting messages that are handled in one step, of all children, */
-    OUT_AT_LEAST = 2,    /* beside so many at each look, so that no child starves */
-    OUT_BYTES = 4 << 20, /* how much of them goes to one member */
+    HOPS_MAX = 64, /* then the nodes disagree on where the child is, and the message waits */
+    /* Waiting messages that go on: at each look, so that no child starves; beyond these in a step,
+     * of all children together; and their bytes for one member. */
+    OUT_AT_LEAST = 2,
+    OUT_AT_A_TIME = 512,
+    OUT_BYTES = 4 << 20,
+    NUMBERS_PER_MESSAGE = 64,
     RECORDS_MAX = 1 << 20,
     /* Number and size of the waiting calls that go with a state. */
     CALLS_ALONG = 32,
@@ -302,6 +305,13 @@ static void set_route(struct ph_hub *hub, struct ph_entry *entry)
 
 /* ---- Routing --------------------------------------------------------------------------------- */
 
+/* The numbers of dropped messages are cheap, and may be millions. Counted one by one, they would
+ * keep later messages waiting until those are dropped, too. */
+static bool counts_as_work(const struct ph_routed_message *first)
+{
+    return first->more % NUMBERS_PER_MESSAGE == 0;
+}
+
 /* Sends or delivers waiting messages, in order. Returns true if more can follow in the next step.
  * They may be more than a link holds, so the rest stays when that is nearly full. */
 static bool let_out(struct ph_hub *hub, struct ph_entry *entry, unsigned most)
@@ -309,13 +319,13 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry, unsigned most)
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     struct ph_routed_message message;
-    for (unsigned count = 0; count < most && mail->waiting.first; count++) {
+    for (unsigned count = 0; count < most && mail->waiting.first;) {
         enum way way = way_of(hub, entry, &to);
         if (way == WAY_NONE || (way == WAY_AWAY && to->unread.severe))
             return false;
         if (way == WAY_AWAY && to->mail.records.length >= OUT_BYTES)
             return true;
-        if (count >= OUT_AT_LEAST &&
+        if (counts_as_work(mail->waiting.first) && ++count > OUT_AT_LEAST &&
             !ph_allowance_take(&hub->cluster->mail.out, hub, OUT_AT_A_TIME))
             return true;
         ph_routed_messages_take(&mail->waiting, &message);
@@ -329,8 +339,8 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry, unsigned most)
     return mail->waiting.first;
 }
 
-/* Messages may arrive faster than slices let them out. So each one that joins a long queue on its
- * way out takes more than one from the front. */
+/* Messages may arrive faster than slices let them out. So each one that joins a long queue takes
+ * more than one from the front. Only if a look is due anyway: a message that has circled waits. */
 static void keep_up(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (entry->queued &&

@@ -42,7 +42,7 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
         ph_congestion_sent(hub, member, mail_bytes, messages);
     ph_congestion_review(hub, member);
     if (ph_congestion_has_eased(&member->unread))
-        ph_mail_go_on(hub); /* at once, so that the API accepts none before these are out */
+        ph_mail_go_on(hub); /* already now, since the API accepts more when the congestion ends */
 }
 
 void ph_cluster_flush(struct ph_hub *hub)

@@ -649,7 +649,7 @@ void ph_cluster_snapshot(const struct ph_hub *hub, struct ph_status *status)
     const struct ph_cluster *cluster = hub->cluster;
     bool busy = cluster->scanning || cluster->dirty.count || cluster->view_wanted ||
                 cluster->journal.restoring || !cluster->met || cluster->mail.early ||
-                ph_spread_is_pending(cluster);
+                ph_mail_has_work(&cluster->mail) || ph_spread_is_pending(cluster);
     bool moves_unknown =
         cluster->scanning || cluster->view_wanted || ph_spread_follows_nodes(cluster);
     status->children = ph_directory_wanted_count(cluster->directory);

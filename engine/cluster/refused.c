@@ -32,6 +32,8 @@ static bool take(struct ph_refusal *refusal, struct ph_message_box **box)
 {
     struct ph_routed_message message;
     struct ph_queue_node *node;
+    if (refusal->messages.first)
+        refusal->messages.first->more = 0; /* nobody waits for these numbers */
     if (ph_routed_messages_take(&refusal->messages, &message))
         *box = message.box;
     else if (ph_queue_pop(&refusal->boxes, &node) == PH_QUEUE_OK)

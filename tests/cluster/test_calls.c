@@ -417,6 +417,21 @@ static void child_that_comes_to_an_old_sender_misses_nothing(void **state)
     assert_int_equal(fc_hub(c, TARGET)->hub.cluster->mail.gaps, 0);
 }
 
+/* The call has moved with its child unread. From then on it is one to the target like any other. */
+static void call_that_has_moved_fails_with_the_target(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[SOURCE]->mute = c->nodes[TARGET]->mute = true;
+    struct ph_op *call = fc_call(c, SOURCE, id, "get");
+    fc_run(c, 10);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), 0);
+    fc_settle(c);
+    assert_int_equal(fake_code(call), 1);
+    fc_kill(c, TARGET, false);
+    assert_int_equal(fc_wait(c, call, 1000), PH_ECONNECTION);
+    fc_settle(c);
+}
+
 /* Each restart of a node makes a new sender, so a sequence goes when the next one comes. */
 static void former_senders_are_forgotten(void **state)
 {
@@ -474,6 +489,7 @@ int main(void)
         TEST(stop_that_is_taken_back_holds_up_no_call),
         TEST(flood_during_a_move_holds_up_no_later_call),
         TEST(child_that_comes_to_an_old_sender_misses_nothing),
+        TEST(call_that_has_moved_fails_with_the_target),
         TEST(former_senders_are_forgotten),
         TEST(sender_whose_message_waits_is_not_forgotten),
         TEST(message_after_the_move_comes_first),

@@ -12,7 +12,7 @@
 
 #include "engine/cluster/frames.h"
 
-enum { SENDER, RECEIVER, MANY = 20000, STEP_MAX = 1024 };
+enum { SENDER, RECEIVER, MANY = 20000, STEP_MAX = 1024, OVERRUN = 20 * MANY };
 
 static struct ph_mail_desk *desk_of(struct fake_cluster *c, unsigned node)
 {
@@ -122,6 +122,76 @@ static void queue_shrinks_under_a_flood(void **state)
     fc_destroy(c);
 }
 
+/* The child is down on the receiver while more messages come than may wait for it. */
+static struct fake_cluster *create_overrun(void)
+{
+    struct fake_cluster *c = create_with(1);
+    c->nodes[RECEIVER]->lingers = true;
+    fake_restart(fc_hub(c, RECEIVER), "c-1");
+    fc_run(c, 10);
+    for (unsigned part = 0; part < OVERRUN / MANY; part++) {
+        send_range(c, part * MANY, MANY, 1);
+        fc_run(c, 10);
+    }
+    assert_int_equal(desk_of(c, RECEIVER)->dropped, OVERRUN - PH_MAILBOX_MAX);
+    c->nodes[RECEIVER]->lingers = false;
+    return c;
+}
+
+/* New messages wait behind the numbers of the dropped ones. */
+static void overrun_costs_no_later_message(void **state)
+{
+    (void)state;
+    enum { PER_STEP = 2 * STEP_MAX, STEPS = 60 };
+    struct fake_cluster *c = create_overrun();
+    step_slowly(c, RECEIVER);
+    fc_exit(c, RECEIVER, "c-1", 0);
+    release_until_heard(c);
+    for (unsigned step = 0; step < STEPS; step++) {
+        send_range(c, OVERRUN + step * PER_STEP, PER_STEP, 1);
+        fc_run(c, 1);
+    }
+    fc_run(c, 1000);
+    assert_int_equal(heard(c), PH_MAILBOX_MAX + STEPS * PER_STEP);
+    fc_destroy(c);
+}
+
+/* Each message counts once. */
+static void stop_after_an_overrun_drops_the_rest(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_overrun();
+    step_slowly(c, RECEIVER);
+    fake_stop(fc_hub(c, SENDER), "c-1");
+    fc_run(c, 10);
+    fc_exit(c, RECEIVER, "c-1", 0);
+    fc_run(c, 2 * PH_MAILBOX_MAX / STEP_MAX);
+    assert_int_equal(desk_of(c, RECEIVER)->dropped, OVERRUN);
+    assert_false(ph_mail_has_work(desk_of(c, RECEIVER)));
+    fc_destroy(c);
+}
+
+/* No later message shows the gap, but the sender knows its last number when the child comes. */
+static void lost_message_keeps_no_route_closed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, SENDER, "c-1");
+    assert_int_equal(fc_wait(c, fc_pin(c, SENDER, "c-1", "n2"), 1000), 0);
+    fc_settle(c);
+    send_range(c, 0, 1, 1);
+    fc_run(c, 10);
+    c->drop[PH_FRAME_MAIL] = 1;
+    send_range(c, 1, 1, 1);
+    fc_run(c, 10);
+    assert_int_equal(fc_wait(c, fc_pin(c, SENDER, "c-1", "n1"), 1000), 0);
+    struct ph_child *child = fake_child(fc_hub(c, SENDER), "c-1");
+    assert_false(ph_route_is_open(&child->route));
+    fc_run(c, 31000);
+    assert_true(ph_route_is_open(&child->route));
+    fc_destroy(c);
+}
+
 /* Both nodes keep a record for each child that has had a message, but need not look at it. */
 static void delivered_messages_leave_no_work(void **state)
 {
@@ -151,6 +221,13 @@ static struct ph_op *pile_up(struct fake_cluster *c, unsigned node)
     return call;
 }
 
+static bool is_settled(struct fake_cluster *c, unsigned node)
+{
+    struct ph_status status;
+    ph_hub_snapshot(&fc_hub(c, node)->hub, &status);
+    return status.settled;
+}
+
 /* The last one is a call, which is answered. */
 static void messages_of_a_stopped_child_fail_in_slices(void **state)
 {
@@ -171,6 +248,33 @@ static void messages_of_a_stopped_child_fail_in_slices(void **state)
     }
 }
 
+/* Unlike fake_shutdown, this does not complete the hub's work first. */
+static void end_hub(struct fake_cluster *c)
+{
+    struct ph_op *end;
+    fake_submit(fc_hub(c, SENDER), fake_event(fc_hub(c, SENDER), PH_EVENT_SHUTDOWN, &end));
+    assert_int_equal(fc_wait(c, end, 60000), 0);
+}
+
+/* Its link stays full for longer than it may take. */
+static void end_of_the_hub_answers_a_call_that_waits(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1);
+    desk_of(c, SENDER)->unread_max = 8;
+    c->pipes[SENDER][RECEIVER].flood = 1000;
+    c->pipes[SENDER][RECEIVER].stream_ms = 100000;
+    fc_hub(c, SENDER)->hub.options.shutdown_timeout_ms = 100;
+    send_range(c, 0, 1, 1);
+    fc_run(c, 10);
+    struct ph_op *call = fc_call(c, SENDER, "c-1", "call");
+    fc_run(c, 10);
+    assert_int_equal(desk_of(c, SENDER)->lists.waiting_count, 1);
+    end_hub(c);
+    assert_int_equal(fake_code(call), PH_ESTOPPING);
+    fc_destroy(c);
+}
+
 /* The hub ends before the slices have reached the call. */
 static void end_of_the_hub_answers_what_a_stop_has_left(void **state)
 {
@@ -178,21 +282,18 @@ static void end_of_the_hub_answers_what_a_stop_has_left(void **state)
     struct fake_cluster *c = create_with(1);
     struct ph_op *call = pile_up(c, SENDER);
     fake_stop(fc_hub(c, RECEIVER), "c-1");
-    fc_hub(c, SENDER)->hub.slice_max = 4;
-    fc_run(c, 10);
+    fc_hub(c, SENDER)->hub.slice_max = 2;
+    fc_run(c, 2000);
     assert_int_equal(fake_code(call), 1);
-    struct ph_op *end;
-    fake_submit(fc_hub(c, SENDER), fake_event(fc_hub(c, SENDER), PH_EVENT_SHUTDOWN, &end));
-    assert_int_equal(fc_wait(c, end, 1000), 0);
+    assert_false(is_settled(c, SENDER));
+    end_hub(c);
     assert_int_equal(fake_code(call), PH_ENOTFOUND);
     fc_destroy(c);
 }
 
-/* The oldest fails first. */
-static void calls_to_a_lost_node_fail_in_slices(void **state)
+/* Returns the last of many calls, when the first has failed. */
+static struct ph_op *lose_calls(struct fake_cluster *c)
 {
-    (void)state;
-    struct fake_cluster *c = create_with(1);
     c->pipes[RECEIVER][SENDER].stream_ms = 1000;
     struct ph_op *first = fc_call(c, SENDER, "c-1", "call"), *last = NULL;
     for (unsigned i = 0; i < 2 * STEP_MAX; i++)
@@ -202,8 +303,23 @@ static void calls_to_a_lost_node_fail_in_slices(void **state)
     fc_kill(c, RECEIVER, false);
     assert_int_equal(fc_wait(c, first, 10000), PH_ECONNECTION);
     assert_int_equal(fake_code(last), 1);
-    assert_int_equal(fc_wait(c, last, 100), PH_ECONNECTION);
-    fc_destroy(c);
+    return last;
+}
+
+/* A hub that ends meanwhile fails the rest. */
+static void calls_to_a_lost_node_fail_in_slices(void **state)
+{
+    (void)state;
+    for (unsigned ends = 0; ends < 2; ends++) {
+        struct fake_cluster *c = create_with(1);
+        struct ph_op *last = lose_calls(c);
+        if (ends) {
+            fc_hub(c, SENDER)->hub.slice_max = 1;
+            end_hub(c);
+        }
+        assert_int_equal(fc_wait(c, last, 100), PH_ECONNECTION);
+        fc_destroy(c);
+    }
 }
 
 /* Needs are collected in several steps. A child that is looked at meanwhile waits for the result.
@@ -232,7 +348,7 @@ static void needed_child_outlasts_many_on_a_node_that_leaves(void **state)
     fc_destroy(c);
 }
 
-/* A real node reads heartbeats at any time, and other frames only after the release. */
+/* A real node that is behind reads heartbeats amid the release, but no other frames. */
 static void heartbeat_does_not_hurry_the_gate(void **state)
 {
     (void)state;
@@ -262,8 +378,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(waiting_messages_go_on_in_slices),
         cmocka_unit_test(queue_shrinks_under_a_flood),
+        cmocka_unit_test(overrun_costs_no_later_message),
+        cmocka_unit_test(stop_after_an_overrun_drops_the_rest),
+        cmocka_unit_test(lost_message_keeps_no_route_closed),
         cmocka_unit_test(delivered_messages_leave_no_work),
         cmocka_unit_test(messages_of_a_stopped_child_fail_in_slices),
+        cmocka_unit_test(end_of_the_hub_answers_a_call_that_waits),
         cmocka_unit_test(end_of_the_hub_answers_what_a_stop_has_left),
         cmocka_unit_test(calls_to_a_lost_node_fail_in_slices),
         cmocka_unit_test(needed_child_outlasts_many_on_a_node_that_leaves),
