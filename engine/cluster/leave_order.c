@@ -6,19 +6,31 @@
 #include "engine/hub/after.h"
 #include "engine/spec/spec.h"
 
-enum { REST_MS = 5, CHILDREN_PER_MS = 1000, WOKEN_PER_MS = 2048 };
+enum {
+    REST_MS = 5,
+    CHILDREN_PER_MS = 1000,
+    PARTS_PER_MS = 8, /* of the table, which also has the children of other nodes */
+    WOKEN_PER_MS = 2048,
+};
 
 static bool has_instance(const struct ph_child *child)
 {
     return ph_child_state(child) != PH_STATE_BACKOFF && ph_child_state(child) != PH_STATE_FAILED;
 }
 
-static bool note_needs(void *needed, struct ph_child *child)
+struct walk {
+    struct ph_id_map *needed;
+    unsigned children;
+};
+
+static bool note_needs(void *arg, struct ph_child *child)
 {
+    struct walk *walk = arg;
+    walk->children++;
     const char *rest = has_instance(child) ? ph_child_spec_rcu(child)->after : NULL, *id;
     size_t length;
     while (rest && (id = ph_after_next(&rest, &length)))
-        (void)ph_id_map_make(needed, id, length);
+        (void)ph_id_map_make(walk->needed, id, length);
     return true;
 }
 
@@ -29,6 +41,13 @@ void ph_leave_order_fini(struct ph_leave_order *order)
     order->needed = order->collected = NULL;
     ph_ids_fini(&order->waiting);
     ph_ids_fini(&order->waking);
+}
+
+void ph_leave_order_reset(struct ph_hub *hub)
+{
+    struct ph_leave_order *order = &hub->cluster->moves.leave_order;
+    ph_wheel_cancel(&hub->wheel, &order->timer.timer);
+    ph_leave_order_fini(order);
 }
 
 static void go_on_after(struct ph_hub *hub, struct ph_leave_order *order, uint64_t ms,
@@ -71,10 +90,13 @@ static void wake(struct ph_hub *hub, struct ph_hub_timer *timer)
 static void collect(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_leave_order *order = ph_container_of(timer, struct ph_leave_order, timer);
-    if (ph_registry_each_part(hub->registry, &order->position, note_needs, order->collected)) {
-        go_on_after(hub, order, 1, collect);
-        return;
-    }
+    struct walk walk = {.needed = order->collected};
+    for (unsigned parts = 1;
+         ph_registry_each_part(hub->registry, &order->position, note_needs, &walk); parts++)
+        if (parts == PARTS_PER_MS || walk.children >= CHILDREN_PER_MS) {
+            go_on_after(hub, order, 1, collect);
+            return;
+        }
     ph_id_map_destroy(order->needed);
     order->needed = order->collected;
     order->collected = NULL;
@@ -87,7 +109,7 @@ static void collect(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 static void begin_round(struct ph_hub *hub, struct ph_leave_order *order)
 {
-    order->collected = ph_id_map_create(ph_registry_table(hub->registry)->secret, 1);
+    order->collected = ph_id_map_create(ph_registry_table(hub->registry)->secret, sizeof(bool));
     order->position = 0;
     collect(hub, &order->timer);
 }
@@ -102,6 +124,10 @@ bool ph_leave_order_holds(struct ph_hub *hub, const struct ph_entry *entry)
     if (!ph_wheel_is_armed(&order->timer.timer))
         begin_round(hub, order);
     order->asked = true;
-    return (!order->needed || ph_id_map_find(order->needed, entry->id, entry->id_length)) &&
-           ph_ids_add(&order->waiting, entry->id, entry->id_length) == 0;
+    if (!order->needed)
+        return ph_ids_add(&order->waiting, entry->id, entry->id_length) == 0;
+    bool *waits = ph_id_map_find(order->needed, entry->id, entry->id_length);
+    if (waits && !*waits)
+        *waits = ph_ids_add(&order->waiting, entry->id, entry->id_length) == 0;
+    return waits && *waits;
 }

@@ -20,17 +20,20 @@ struct ph_entry;
 struct ph_hub;
 
 struct ph_leave_order {
-    struct ph_hub_timer timer;   /* armed during a round */
-    struct ph_id_map *needed;    /* by the children here; NULL: not known yet, so all wait */
+    struct ph_hub_timer timer; /* armed during a round */
+    /* The ids that children here need, each with a bool: it is in `waiting`. NULL: not known yet,
+     * so all wait. */
+    struct ph_id_map *needed;
     struct ph_id_map *collected; /* takes its place when the walk is complete */
     uint64_t position;           /* of that walk */
-    bool asked;                  /* since then; else no round follows */
+    bool asked;                  /* a child has, since the last walk ended; else no round follows */
     struct ph_ids waiting, waking;
     size_t cursor; /* in `waking` */
 };
 
 /* For a last move (ph_move_is_last): must it wait? */
 bool ph_leave_order_holds(struct ph_hub *, const struct ph_entry *);
+void ph_leave_order_reset(struct ph_hub *); /* a leave begins: the needs of a former one are void */
 void ph_leave_order_fini(struct ph_leave_order *);
 
 #endif

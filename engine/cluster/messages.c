@@ -19,7 +19,7 @@ enum {
     OUT_AT_LEAST = 2,
     OUT_AT_A_TIME = 512,
     OUT_BYTES = 4 << 20,
-    NUMBERS_PER_MESSAGE = 64,
+    NUMBERS_PER_MESSAGE = 64, /* so many numbers of dropped messages count as one message */
     RECORDS_MAX = 1 << 20,
     /* Number and size of the waiting calls that go with a state. */
     CALLS_ALONG = 32,

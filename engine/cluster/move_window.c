@@ -179,6 +179,8 @@ static bool is_retry(const struct ph_hub *hub, const struct ph_entry *entry,
 void ph_move_windows_end_soon(struct ph_hub *hub)
 {
     uint64_t hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 4);
+    if (!hub->cluster->leaving)
+        ph_leave_order_reset(hub);
     if (!hub->cluster->leaving || hurry_ms < hub->cluster->moves.hurry_ms)
         hub->cluster->moves.hurry_ms = hurry_ms; /* the option may be lower than at a `leave` */
 }

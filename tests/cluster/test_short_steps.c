@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/due.h"
 #include "engine/cluster/frames.h"
 
 enum { SENDER, RECEIVER, MANY = 20000, STEP_MAX = 1024, OVERRUN = 20 * MANY };
@@ -249,11 +250,11 @@ static void messages_of_a_stopped_child_fail_in_slices(void **state)
 }
 
 /* Unlike fake_shutdown, this does not complete the hub's work first. */
-static void end_hub(struct fake_cluster *c)
+static int end_hub(struct fake_cluster *c)
 {
     struct ph_op *end;
     fake_submit(fc_hub(c, SENDER), fake_event(fc_hub(c, SENDER), PH_EVENT_SHUTDOWN, &end));
-    assert_int_equal(fc_wait(c, end, 60000), 0);
+    return fc_wait(c, end, 60000);
 }
 
 /* Its link stays full for longer than it may take. */
@@ -270,8 +271,8 @@ static void end_of_the_hub_answers_a_call_that_waits(void **state)
     struct ph_op *call = fc_call(c, SENDER, "c-1", "call");
     fc_run(c, 10);
     assert_int_equal(desk_of(c, SENDER)->lists.waiting_count, 1);
-    end_hub(c);
-    assert_int_equal(fake_code(call), PH_ESTOPPING);
+    assert_int_equal(end_hub(c), PH_ETIMEOUT);
+    assert_int_equal(fc_wait(c, call, 5000), PH_ESTOPPING);
     fc_destroy(c);
 }
 
@@ -286,7 +287,7 @@ static void end_of_the_hub_answers_what_a_stop_has_left(void **state)
     fc_run(c, 2000);
     assert_int_equal(fake_code(call), 1);
     assert_false(is_settled(c, SENDER));
-    end_hub(c);
+    assert_int_equal(end_hub(c), 0);
     assert_int_equal(fake_code(call), PH_ENOTFOUND);
     fc_destroy(c);
 }
@@ -315,7 +316,7 @@ static void calls_to_a_lost_node_fail_in_slices(void **state)
         struct ph_op *last = lose_calls(c);
         if (ends) {
             fc_hub(c, SENDER)->hub.slice_max = 1;
-            end_hub(c);
+            assert_int_equal(end_hub(c), 0);
         }
         assert_int_equal(fc_wait(c, last, 100), PH_ECONNECTION);
         fc_destroy(c);
@@ -345,6 +346,60 @@ static void needed_child_outlasts_many_on_a_node_that_leaves(void **state)
     fake_assert_state(hub, "last", PH_STATE_RUNNING);
     fake_down(hub, "web", PH_EXIT_SIGNAL, 15);
     assert_int_equal(fc_wait(c, leave, 200), 0);
+    fc_destroy(c);
+}
+
+static struct fake_cluster *create_with_tied_pair(unsigned others)
+{
+    struct fake_cluster *c = create_with(others);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SENDER), "db", "on=n1"), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SENDER), "web", "on=n1 after=db"), 1000), 0);
+    fc_settle(c);
+    return c;
+}
+
+/* The walk passes the children of the other node, too. Further looks do not make the list grow. */
+static void needed_child_follows_soon_in_a_large_hub(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_tied_pair(MANY);
+    struct ph_hub *hub = &fc_hub(c, SENDER)->hub;
+    c->nodes[SENDER]->lazy = "web";
+    fc_leave(c, SENDER);
+    unsigned collecting_ms = 0;
+    for (unsigned ms = 0; ms < 100; ms++) {
+        collecting_ms += hub->cluster->moves.leave_order.collected != NULL;
+        if (ms > 50) {
+            ph_cluster_touch(hub, ph_directory_find_rcu(hub->directory, "db", 2));
+            assert_in_range(hub->cluster->moves.leave_order.waiting.count, 0, 1);
+        }
+        fc_run(c, 1);
+    }
+    assert_in_range(collecting_ms, 0, 20);
+    fake_down(fc_hub(c, SENDER), "web", PH_EXIT_SIGNAL, 15);
+    fc_run(c, 20);
+    assert_int_equal(fc_local(c, SENDER), 0);
+    fc_destroy(c);
+}
+
+/* The last round of the first leave is not over yet. */
+static void second_leave_collects_anew(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_tied_pair(1);
+    struct fake_hub *hub = fc_hub(c, SENDER);
+    assert_int_equal(fc_wait(c, fc_leave(c, SENDER), 1000), 0);
+    struct ph_wheel_timer *round = &hub->hub.cluster->moves.leave_order.timer.timer;
+    assert_true(ph_wheel_is_armed(round));
+    ph_wheel_add(&hub->hub.wheel, round, c->now_ms + 60000); /* as in a very large hub */
+    assert_int_equal(fc_wait(c, fc_join(c, SENDER), 1000), 0);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fake_start(hub, "proxy", "on=n1 after=web"), 1000), 0);
+    c->nodes[SENDER]->lazy = "proxy";
+    fc_leave(c, SENDER);
+    fc_run(c, 100);
+    fake_assert_state(hub, "proxy", PH_STATE_MOVING);
+    fake_assert_state(hub, "web", PH_STATE_RUNNING);
     fc_destroy(c);
 }
 
@@ -387,6 +442,8 @@ int main(void)
         cmocka_unit_test(end_of_the_hub_answers_what_a_stop_has_left),
         cmocka_unit_test(calls_to_a_lost_node_fail_in_slices),
         cmocka_unit_test(needed_child_outlasts_many_on_a_node_that_leaves),
+        cmocka_unit_test(needed_child_follows_soon_in_a_large_hub),
+        cmocka_unit_test(second_leave_collects_anew),
         cmocka_unit_test(heartbeat_does_not_hurry_the_gate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
