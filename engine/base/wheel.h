@@ -49,8 +49,8 @@ struct ph_wheel {
     struct ph_wheel_list due; /* timers that are due, by deadline */
     struct ph_wheel_list far; /* timers beyond the reach of the last level */
     uint64_t far_turn_ms;     /* when `far` is searched again */
-    struct ph_wheel_list
-        turning;         /* timers to be spread over the lower levels before time goes on */
+    /* Timers to be spread over the lower levels before the time goes on. */
+    struct ph_wheel_list turning;
     bool turns;          /* the timers of the present time are not in `due` yet */
     unsigned spread_max; /* PH_WHEEL_SPREAD_MAX, but for tests */
 };

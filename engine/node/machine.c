@@ -561,8 +561,8 @@ static bool release_one(struct ph_hub *hub, uint64_t now_ms)
     return true;
 }
 
-/* It has passed the hub's queue, and no held event is ordered with it. Releasing them all first
- * would be one long step. */
+/* A heartbeat may pass the hub's queue, and so the held events. Releasing them all first would be
+ * one long step. */
 static bool overtakes(const struct ph_event *event)
 {
     return event->type == PH_EVENT_FRAME && ph_frame_is_heartbeat(&event->frame.bytes);
