@@ -9,7 +9,7 @@
 enum {
     REST_MS = 5,
     CHILDREN_PER_MS = 1000,
-    PARTS_PER_MS = 8, /* of the table, which also has the children of other nodes */
+    PARTS_PER_MS = 4, /* of the table, which also has the children of other nodes */
     WOKEN_PER_MS = 2048,
 };
 

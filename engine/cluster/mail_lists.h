@@ -33,8 +33,7 @@ bool ph_mail_waits(const struct ph_mail *);
 /* Moves it to the right list. Must follow each change that can make it wait. */
 void ph_mail_lists_file(struct ph_mail_lists *, struct ph_mail *);
 
-/* A round visits each one that waits now, unless it ceases to. It replaces one that is under way.
- */
+/* A round visits all that wait now and still do at their turn. It replaces one under way. */
 void ph_mail_lists_begin_round(struct ph_mail_lists *);
 struct ph_mail *ph_mail_lists_visit(struct ph_mail_lists *); /* NULL: the round is over */
 

@@ -161,8 +161,8 @@ static inline bool ph_mail_has_work(const struct ph_mail_desk *desk)
     return desk->lists.round_left || desk->refused.first ||
            desk->calls.lost.next != &desk->calls.lost;
 }
-void ph_mail_work(struct ph_hub *);
-void ph_mail_end(struct ph_hub *); /* of the hub: messages and calls that wait fail */
+void ph_mail_work(struct ph_hub *); /* a slice of the round, and of what has to fail */
+void ph_mail_end(struct ph_hub *);  /* of the hub: messages and calls that wait fail */
 void ph_mail_fini(struct ph_hub *);
 
 /* ---- message_order.c ------------------------------------------------------------------------- */
