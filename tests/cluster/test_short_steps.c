@@ -210,6 +210,20 @@ static void delivered_messages_leave_no_work(void **state)
     fc_destroy(c);
 }
 
+/* The link stays full, so all of them go on waiting. */
+static void round_over_many_children_takes_several_steps(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1000);
+    hold_messages(c, 1000);
+    ph_mail_go_on(&fc_hub(c, SENDER)->hub);
+    fc_run(c, 1);
+    assert_in_range(desk_of(c, SENDER)->lists.round_left, 1, 999);
+    fc_run(c, 100);
+    assert_false(ph_mail_has_work(desk_of(c, SENDER)));
+    fc_destroy(c);
+}
+
 /* Leaves many messages and then a call on that node: unread, or held for a full link. */
 static struct ph_op *pile_up(struct fake_cluster *c, unsigned node)
 {
@@ -323,8 +337,7 @@ static void calls_to_a_lost_node_fail_in_slices(void **state)
     }
 }
 
-/* Needs are collected in several steps. A child that is looked at meanwhile waits for the result.
- */
+/* Needs are collected in several steps. A child that is looked at meanwhile waits for them. */
 static void needed_child_outlasts_many_on_a_node_that_leaves(void **state)
 {
     (void)state;
@@ -403,17 +416,10 @@ static void second_leave_collects_anew(void **state)
     fc_destroy(c);
 }
 
-/* A real node that is behind reads heartbeats amid the release, but no other frames. */
-static void heartbeat_does_not_hurry_the_gate(void **state)
+/* Submits the frame right after the end of a lock. Returns how many held events came before it. */
+static size_t released_before(struct fake_hub *hub, struct ph_text bytes)
 {
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "");
-    struct fake_hub *hub = fc_hub(c, SENDER);
-    c->drop[PH_FRAME_HEARTBEAT] = 1;
-    fc_run(c, 2000);
-    struct ph_event *heartbeat = ph_event_create(PH_EVENT_FRAME);
-    heartbeat->frame.bytes = ph_text_take(&c->lost);
-    assert_true(ph_frame_is_heartbeat(&heartbeat->frame.bytes));
+    size_t before = fake_count_records(hub, "held");
     fake_lock(hub, "upgrade", 50, 0);
     for (unsigned i = 0; i < STEP_MAX; i++)
         fake_dispatch(hub, "held", 0);
@@ -421,10 +427,28 @@ static void heartbeat_does_not_hurry_the_gate(void **state)
     struct ph_event *event = fake_event(hub, PH_EVENT_UNLOCK, &unlock);
     snprintf(event->lock.name, sizeof event->lock.name, "upgrade");
     fake_submit(hub, event);
-    fake_submit(hub, heartbeat);
-    assert_int_equal(fake_count_records(hub, "held"), 0);
+    event = ph_event_create(PH_EVENT_FRAME);
+    event->frame.bytes = bytes;
+    fake_submit(hub, event);
+    size_t released = fake_count_records(hub, "held") - before;
     fake_work(hub);
-    assert_int_equal(fake_count_records(hub, "held"), STEP_MAX);
+    assert_int_equal(fake_count_records(hub, "held") - before, STEP_MAX);
+    return released;
+}
+
+/* A real node that is behind reads heartbeats amid the release. Other frames overtake nothing. */
+static void heartbeat_does_not_hurry_the_gate(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1);
+    c->drop[PH_FRAME_HEARTBEAT] = 1;
+    fc_run(c, 2000);
+    assert_true(ph_frame_is_heartbeat(&c->lost));
+    assert_int_equal(released_before(fc_hub(c, SENDER), ph_text_take(&c->lost)), 0);
+    c->drop[PH_FRAME_MAIL] = 1;
+    send_range(c, 0, 1, 1);
+    fc_run(c, 10);
+    assert_int_equal(released_before(fc_hub(c, SENDER), ph_text_take(&c->lost)), STEP_MAX);
     fc_destroy(c);
 }
 
@@ -437,6 +461,7 @@ int main(void)
         cmocka_unit_test(stop_after_an_overrun_drops_the_rest),
         cmocka_unit_test(lost_message_keeps_no_route_closed),
         cmocka_unit_test(delivered_messages_leave_no_work),
+        cmocka_unit_test(round_over_many_children_takes_several_steps),
         cmocka_unit_test(messages_of_a_stopped_child_fail_in_slices),
         cmocka_unit_test(end_of_the_hub_answers_a_call_that_waits),
         cmocka_unit_test(end_of_the_hub_answers_what_a_stop_has_left),
