@@ -81,6 +81,7 @@ if(PH_SANITIZE STREQUAL "")
   ph_test_command(tidy tree ${PH_TEST_TOOLS}/tidy.sh ${PROJECT_BINARY_DIR})
   ph_test_command(tidy selftest ${PH_TEST_TOOLS}/test_tidy.sh)
   ph_test_command(tidy named_tests ${PH_TEST_TOOLS}/named_tests.sh)
+  ph_test_command(tidy configure_twice ${PH_TEST_TOOLS}/configure_twice.sh)
   ph_test_command(tidy wire_page ${PH_TEST_TOOLS}/wire_page.py ${PROJECT_SOURCE_DIR})
   ph_test_command(tidy clang-tidy ${PH_TEST_TOOLS}/clang_tidy.sh ${PROJECT_BINARY_DIR})
   set_tests_properties(tidy/selftest PROPERTIES TIMEOUT 300) # a tree for each rule
