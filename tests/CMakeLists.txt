@@ -547,8 +547,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_scaled(accept cluster_processes)
   ph_scaled(accept cluster_blobs)
   ph_scaled(e2e upgrade)
-  # The first run builds the old program, so it begins early.
-  set_tests_properties(e2e/upgrade PROPERTIES TIMEOUT 1500 COST 100)
+  set_tests_properties(e2e/upgrade PROPERTIES TIMEOUT 1500) # its first run builds the old program
   ph_scaled(e2e cluster_fit)
   ph_scaled(e2e cold_start)
   ph_scaled(e2e cluster_configuration)
@@ -687,3 +686,11 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_test_command(sim mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/mutants.py)
   set_tests_properties(sim/mutants PROPERTIES LABELS "sim;slow" TIMEOUT 3600)
 endif()
+
+# Long tests begin first. Otherwise one of them runs alone at the end.
+foreach(test e2e/upgrade accept/examples accept/noise contract/backlog contract/link_loop
+        contract/link_sim contract/link_zmq e2e/service unit/mesh)
+  if(TEST ${test})
+    set_tests_properties(${test} PROPERTIES COST 100)
+  endif()
+endforeach()
