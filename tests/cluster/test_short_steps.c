@@ -193,6 +193,43 @@ static void lost_message_keeps_no_route_closed(void **state)
     fc_destroy(c);
 }
 
+/* A message that is only late is waited for much longer. Here the loss comes during that wait. */
+static void loss_of_a_node_shortens_the_wait_for_a_message(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    uint64_t dead_after_ms = fc_hub(c, RECEIVER)->hub.cluster->dead_after_ms;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SENDER), "c-1", "on=n2"), 1000), 0);
+    fc_settle(c);
+    for (unsigned number = 0; number < 3; number++) {
+        c->drop[PH_FRAME_MAIL] = number == 1;
+        send_range(c, number, 1, 1);
+        fc_run(c, 10);
+    }
+    fc_run(c, 2 * dead_after_ms);
+    assert_int_equal(heard(c), 1);
+    fc_kill(c, 2, false);
+    fc_run(c, 2 * dead_after_ms);
+    assert_int_equal(heard(c), 2);
+    fc_destroy(c);
+}
+
+/* It waits for a heartbeat, which may tell where the child is. Later messages do not push it on. */
+static void flood_does_not_hurry_a_message_that_has_circled(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1);
+    struct ph_routed_message circled = {.box = ph_message_box_create(PH_MESSAGE_CAST, "0", 1),
+                                        .hops = UINT8_MAX};
+    ph_mail_route(&fc_hub(c, SENDER)->hub, "c-1", 3, &circled);
+    send_range(c, 1, 2 * STEP_MAX, 1);
+    fc_run(c, 10);
+    assert_int_equal(heard(c), 0);
+    fc_run(c, 2 * fc_hub(c, SENDER)->hub.cluster->heartbeat_ms);
+    assert_heard_in_order(c, 2 * STEP_MAX + 1, 1);
+    fc_destroy(c);
+}
+
 /* Both nodes keep a record for each child that has had a message, but need not look at it. */
 static void delivered_messages_leave_no_work(void **state)
 {
@@ -303,6 +340,41 @@ static void end_of_the_hub_answers_what_a_stop_has_left(void **state)
     assert_false(is_settled(c, SENDER));
     assert_int_equal(end_hub(c), 0);
     assert_int_equal(fake_code(call), PH_ENOTFOUND);
+    fc_destroy(c);
+}
+
+/* An answer would be an event for a hub that is about to be freed. The caller's node notices the
+ * loss instead. */
+static void ended_hub_gets_no_answer_to_pass_on(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with(1);
+    struct ph_op *call = pile_up(c, RECEIVER);
+    fc_hub(c, RECEIVER)->hub.slice_max = 2;
+    fake_stop(fc_hub(c, SENDER), "c-1");
+    fc_run(c, 100);
+    assert_non_null(desk_of(c, RECEIVER)->refused.first);
+    ph_mail_end(&fc_hub(c, RECEIVER)->hub);
+    assert_null(c->nodes[RECEIVER]->posts);
+    fc_kill(c, RECEIVER, false);
+    assert_int_equal(fc_wait(c, call, 1000), PH_ECONNECTION);
+    fc_destroy(c);
+}
+
+/* The call has left unread with the state, and the child never comes up on the target. */
+static void end_of_the_hub_answers_a_call_in_a_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=cold");
+    char id[16];
+    c->nodes[SENDER]->mute = c->nodes[RECEIVER]->slow = true;
+    struct ph_op *call = fc_call(c, SENDER, fc_start_one(c, id), "call");
+    fc_pin(c, SENDER, id, "n2");
+    fc_run(c, 10);
+    assert_false(cds_list_empty(&desk_of(c, SENDER)->calls.moving));
+    fc_hub(c, SENDER)->hub.options.shutdown_timeout_ms = 100;
+    assert_int_equal(end_hub(c), PH_ETIMEOUT);
+    assert_int_equal(fc_wait(c, call, 60000), PH_EGONE);
     fc_destroy(c);
 }
 
@@ -460,11 +532,15 @@ int main(void)
         cmocka_unit_test(overrun_costs_no_later_message),
         cmocka_unit_test(stop_after_an_overrun_drops_the_rest),
         cmocka_unit_test(lost_message_keeps_no_route_closed),
+        cmocka_unit_test(loss_of_a_node_shortens_the_wait_for_a_message),
+        cmocka_unit_test(flood_does_not_hurry_a_message_that_has_circled),
         cmocka_unit_test(delivered_messages_leave_no_work),
         cmocka_unit_test(round_over_many_children_takes_several_steps),
         cmocka_unit_test(messages_of_a_stopped_child_fail_in_slices),
         cmocka_unit_test(end_of_the_hub_answers_a_call_that_waits),
         cmocka_unit_test(end_of_the_hub_answers_what_a_stop_has_left),
+        cmocka_unit_test(ended_hub_gets_no_answer_to_pass_on),
+        cmocka_unit_test(end_of_the_hub_answers_a_call_in_a_move),
         cmocka_unit_test(calls_to_a_lost_node_fail_in_slices),
         cmocka_unit_test(needed_child_outlasts_many_on_a_node_that_leaves),
         cmocka_unit_test(needed_child_follows_soon_in_a_large_hub),
