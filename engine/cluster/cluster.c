@@ -24,7 +24,7 @@
 static void timer_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     (void)timer;
-    ph_due_scan(hub);
+    ph_due_look(hub);
     ph_cluster_purge(hub);
     ph_cluster_review_outcomes(hub);
     ph_moves_tick(hub->cluster);
@@ -105,6 +105,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_intents_fini(cluster);
     ph_fifo_fini(&cluster->push.entries);
     ph_fifo_fini(&cluster->dirty);
+    ph_reminders_fini(&cluster->reminders);
     ph_fifo_fini(&cluster->moves.waiting);
     ph_fifo_fini(&cluster->moves.pinned);
     ph_rcu_free(atomic_load_explicit(&cluster->published, memory_order_relaxed));

@@ -11,7 +11,7 @@
  *
  *   cluster.c              creation and end, and the frames that come in
  *   adopt.c                a hub that ran alone gets its cluster half
- *   due.c                  what is to be done at the end of the step, or at some time
+ *   due.c, reminders.c     what is to be done at the end of the step, or at some time
  *   roster.c, members.c    the members, past ones included, and the list of them for readers
  *   session.c, hello.c     sessions with members; departures.c: goodbyes that some have missed
  *   member.c               finding a member, sending to it, and whether it is reachable

@@ -18,7 +18,7 @@ bool ph_consent_forces(struct ph_hub *hub, struct ph_entry *entry)
     if (!ph_entry_rare(entry)->deferred_ms)
         return overdue;
     if (!overdue && hub->now_ms < end_of_patience(hub, entry)) {
-        ph_due_scan_at(hub->cluster, end_of_patience(hub, entry)); /* for ph_consent_look */
+        ph_due_touch_at(hub, entry, end_of_patience(hub, entry)); /* for ph_consent_look */
         return false;
     }
     ph_hub_record(hub, "move_forced", entry->id, 0, "it was put off for %llu ms",
@@ -34,7 +34,7 @@ void ph_consent_look(struct ph_hub *hub, struct ph_entry *entry)
     if (hub->cluster->members[0]->info.overdue || hub->now_ms >= end_of_patience(hub, entry))
         ph_super_force_save(ph_entry_child(entry));
     else
-        ph_due_scan_at(hub->cluster, end_of_patience(hub, entry));
+        ph_due_touch_at(hub, entry, end_of_patience(hub, entry));
 }
 
 /* Only the first refusal is told, since a child may repeat it for minutes. */

@@ -57,6 +57,15 @@ void ph_due_scan_at(struct ph_cluster *cluster, uint64_t when_ms)
         cluster->retry_ms = when_ms;
 }
 
+void ph_due_touch_at(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t when_ms)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (cluster->reminders.count >= ph_hub_slice(hub, PH_REMINDERS_MAX))
+        ph_due_scan_at(cluster, when_ms);
+    else if (when_ms != PH_NEVER)
+        ph_reminders_add(&cluster->reminders, entry->id, entry->id_length, when_ms);
+}
+
 /* ---- The timer ------------------------------------------------------------------------------- */
 
 void ph_due_wake(struct ph_hub *hub, uint64_t when_ms)
@@ -70,10 +79,19 @@ void ph_due_never(struct ph_hub *hub)
     ph_wheel_cancel(&hub->wheel, &hub->cluster->timer.timer);
 }
 
+static void touch_by_id(void *arg, const char *id, size_t length)
+{
+    struct ph_hub *hub = arg;
+    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    if (entry)
+        ph_cluster_touch(hub, entry);
+}
+
 /* A scan that is under way ends first. In a large hub it takes longer than the pause between two
  * retries, and would never reach its last entries. */
-void ph_due_scan(struct ph_hub *hub)
+void ph_due_look(struct ph_hub *hub)
 {
+    ph_reminders_take(&hub->cluster->reminders, hub->now_ms, touch_by_id, hub);
     if (hub->now_ms < hub->cluster->retry_ms || hub->cluster->scanning)
         return;
     hub->cluster->retry_ms = PH_NEVER;
@@ -98,6 +116,8 @@ void ph_due_arm(struct ph_hub *hub)
         deadline = cluster->review_ms;
     if (cluster->retry_ms < deadline && !cluster->scanning)
         deadline = cluster->retry_ms;
+    if (ph_reminders_next_ms(&cluster->reminders) < deadline)
+        deadline = ph_reminders_next_ms(&cluster->reminders);
     if (cluster->purge_ms < deadline)
         deadline = cluster->purge_ms;
     if (ph_move_desk_has_queue(&cluster->moves) && cluster->moves.hold_ms > hub->now_ms &&

@@ -30,6 +30,9 @@ static inline bool ph_is_due(const struct ph_cluster *cluster, enum ph_due what)
 
 /* Compares this entry with its intent again, soon. */
 void ph_cluster_touch(struct ph_hub *, struct ph_entry *);
+/* The same at that time, or earlier: a look that finds it still waiting has to ask again. If very
+ * many entries wait, it becomes a scan. PH_NEVER plans nothing. */
+void ph_due_touch_at(const struct ph_hub *, const struct ph_entry *, uint64_t when_ms);
 void ph_cluster_scan(struct ph_hub *);                      /* compares all entries, now … */
 void ph_due_scan_at(struct ph_cluster *, uint64_t when_ms); /* … or at that time */
 /* Calls ph_cluster_review at that time at the latest. */
@@ -40,7 +43,7 @@ void ph_due_arm(struct ph_hub *);
 /* Wakes the hub at that time too. For tasks that come up after ph_due_arm. */
 void ph_due_wake(struct ph_hub *, uint64_t when_ms);
 void ph_due_never(struct ph_hub *); /* the hub has ended */
-/* The timer has fired: scans all entries if that is due. */
-void ph_due_scan(struct ph_hub *);
+/* The timer has fired: begins the looks that are due, at single entries or at all. */
+void ph_due_look(struct ph_hub *);
 
 #endif

@@ -379,7 +379,7 @@ static bool is_tried_nowhere(const struct ph_cluster *cluster, const struct ph_e
 }
 
 /* A process is running from its first moment, so it has recovered only after `max_seconds`. The
- * next look is planned for a whole second, since it is a scan of all entries. */
+ * next look is planned for a whole second, since many children may wait, and then it is a scan. */
 static bool has_recovered(struct ph_hub *hub, const struct ph_entry *entry,
                           const struct ph_placement *at)
 {
@@ -388,7 +388,7 @@ static bool has_recovered(struct ph_hub *hub, const struct ph_entry *entry,
     uint64_t age_ms = ph_age_ms(placed.since_ms, hub->now_ms);
     uint64_t needed_ms = ph_entry_spec_rcu(entry)->max_seconds_ms;
     if (placed.state == PH_STATE_RUNNING && age_ms < needed_ms)
-        ph_due_scan_at(hub->cluster, (hub->now_ms + needed_ms - age_ms) / 1000 * 1000 + 1000);
+        ph_due_touch_at(hub, entry, (hub->now_ms + needed_ms - age_ms) / 1000 * 1000 + 1000);
     return placed.state == PH_STATE_RUNNING && age_ms >= needed_ms;
 }
 

@@ -258,8 +258,8 @@ bool ph_cluster_is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
     if (hub->now_ms >= until_ms &&
         (!to->info.in_view || ph_member_has_log_until(to, rare->moved_ms)))
         return false; /* the child arrived there and ended, or that node does not join */
-    ph_due_scan_at(cluster,
-                   until_ms > hub->now_ms ? until_ms : hub->now_ms + cluster->heartbeat_ms);
+    ph_due_touch_at(hub, entry,
+                    until_ms > hub->now_ms ? until_ms : hub->now_ms + cluster->heartbeat_ms);
     return true;
 }
 

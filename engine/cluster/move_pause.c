@@ -54,7 +54,7 @@ static struct ph_rare *begin(struct ph_hub *hub, const struct ph_transfer *move,
     if (tried_clock > rare->tried_clock)
         rare->tried_clock = tried_clock;
     rare->retry_ms = hub->now_ms + ms;
-    ph_due_scan_at(hub->cluster, rare->retry_ms);
+    ph_due_touch_at(hub, move->entry, rare->retry_ms);
     return rare;
 }
 
@@ -159,6 +159,6 @@ bool ph_move_pause_holds(struct ph_hub *hub, struct ph_entry *entry, const struc
         ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
     if (hub->now_ms >= ph_entry_rare(entry)->retry_ms)
         return false;
-    ph_due_scan_at(hub->cluster, ph_entry_rare(entry)->retry_ms);
+    ph_due_touch_at(hub, entry, ph_entry_rare(entry)->retry_ms);
     return true;
 }

@@ -124,7 +124,7 @@ static bool may_come_up(struct ph_hub *hub, const struct ph_child *child, uint64
     uint64_t until_ms = launched_ms + ph_move_time_to_start_ms(hub, ph_child_entry(child));
     until_ms = until_ms < latest_ms ? until_ms : latest_ms;
     if (hub->now_ms < until_ms)
-        ph_due_scan_at(hub->cluster, until_ms);
+        ph_due_touch_at(hub, ph_child_entry(child), until_ms);
     return hub->now_ms < until_ms;
 }
 
@@ -409,7 +409,7 @@ static bool is_overtaken(struct ph_hub *hub, const struct ph_entry *entry)
         return false;
     uint64_t until_ms = move->taken_ms + hub->options.migrate_timeout_ms;
     if (hub->now_ms < until_ms)
-        ph_due_scan_at(hub->cluster, until_ms);
+        ph_due_touch_at(hub, entry, until_ms);
     return hub->now_ms >= until_ms;
 }
 

@@ -228,11 +228,11 @@ static uint64_t news_due_ms(const struct ph_hub *hub, uint64_t since_ms)
     return since_ms + 2 * hub->cluster->heartbeat_ms;
 }
 
-static bool waits_until(const struct ph_hub *hub, uint64_t until_ms)
+static bool waits_until(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t until_ms)
 {
     bool waits = hub->now_ms < until_ms;
     if (waits)
-        ph_due_scan_at(hub->cluster, until_ms);
+        ph_due_touch_at(hub, entry, until_ms);
     return waits;
 }
 
@@ -240,7 +240,7 @@ static bool waits_until(const struct ph_hub *hub, uint64_t until_ms)
 static bool awaits_until(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t until_ms)
 {
     uint64_t latest_ms = ph_entry_rare(entry)->awaits_ms + hub->options.migrate_timeout_ms;
-    return waits_until(hub, until_ms < latest_ms ? until_ms : latest_ms);
+    return waits_until(hub, entry, until_ms < latest_ms ? until_ms : latest_ms);
 }
 
 bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
@@ -269,7 +269,8 @@ bool ph_replicas_await_recovery(const struct ph_hub *hub, const struct ph_entry 
     if (!replica || replica->report.state != PH_STATE_BACKOFF || replica->report.instance ||
         ph_child_state(ph_entry_child(entry)) != PH_STATE_RUNNING)
         return false;
-    return waits_until(hub, ph_deadline(replica->report.since_ms, hub->options.recovery_wait_ms));
+    return waits_until(hub, entry,
+                       ph_deadline(replica->report.since_ms, hub->options.recovery_wait_ms));
 }
 
 /* ---- For commands ---------------------------------------------------------------------------- */

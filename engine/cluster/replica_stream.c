@@ -482,7 +482,7 @@ bool ph_stream_is_awaited(struct ph_hub *hub, struct ph_entry *entry)
         stream->awaits_ms = hub->now_ms;
     uint64_t until_ms = ph_deadline(stream->awaits_ms, hub->options.migrate_timeout_ms);
     if (hub->now_ms < until_ms)
-        ph_due_scan_at(hub->cluster, until_ms);
+        ph_due_touch_at(hub, entry, until_ms);
     else
         ph_hub_record_text(hub, "state_lost", entry->id, 0,
                            "the state of its replica has not arrived within migrate.timeout");

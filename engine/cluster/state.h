@@ -23,6 +23,7 @@
 #include "engine/cluster/outdated.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/reach.h"
+#include "engine/cluster/reminders.h"
 #include "engine/cluster/sync_state.h"
 #include "engine/cluster/titles.h"
 #include "engine/cluster/view.h"
@@ -118,10 +119,11 @@ struct ph_cluster {
     bool forgetting; /* it has left, and is deleting the intents of the hub */
 
     /* By due.c: */
-    unsigned due;              /* tasks for the end of this step: enum ph_due */
-    uint64_t retry_ms;         /* next scan of all entries; PH_NEVER: none is planned */
-    struct ph_hub_timer timer; /* fires at the earliest deadline of the cluster half */
-    uint64_t armed_ms;         /* deadline that the timer is set to */
+    unsigned due;                  /* tasks for the end of this step: enum ph_due */
+    uint64_t retry_ms;             /* next scan of all entries; PH_NEVER: none is planned */
+    struct ph_reminders reminders; /* entries to look at later */
+    struct ph_hub_timer timer;     /* fires at the earliest deadline of the cluster half */
+    uint64_t armed_ms;             /* deadline that the timer is set to */
 
     /* By heartbeat.c, reach.c, pace.c: */
     uint64_t next_heartbeat_ms, last_heartbeat_ms; /* the next regular one; the last one */

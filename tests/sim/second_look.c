@@ -114,8 +114,14 @@ void sim_check_looks(struct sim_hub *sim_hub)
     struct ph_entry *entry;
     if (!sim_has(config, SIM_LOOKS) || hub->stopped || plans_look(hub))
         return;
+    /* What these looks plan would hide a missing plan, so it is thrown away. */
+    struct ph_reminders planned = hub->cluster->reminders;
+    hub->cluster->reminders = (struct ph_reminders){0};
     while (ph_directory_walk(hub->directory, &cursor, &entry, 1))
-        if (!may_wait(config, hub, entry))
+        if (!may_wait(config, hub, entry) &&
+            !ph_reminders_have(&planned, entry->id, entry->id_length))
             look_again(hub, entry, ACTIONS, "is done with");
-    hub->cluster->retry_ms = PH_NEVER; /* a scan that these looks plan would hide a missing one */
+    ph_reminders_fini(&hub->cluster->reminders);
+    hub->cluster->reminders = planned;
+    hub->cluster->retry_ms = PH_NEVER;
 }
