@@ -140,6 +140,8 @@ void ph_member_begin_generation(struct ph_hub *hub, struct ph_member *member, ui
     member->connected = member->comparing = false;
     ph_sync_forget(member);
     ph_heartbeat_forget(member);
+    if (member->leaving && member->info.in_view)
+        ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
     ph_member_set_leaving(member, false);
     ph_view_forget_dropped(member);
     ph_cluster_scan(hub);

@@ -175,6 +175,29 @@ static void only_those_are_told_that_need_and_know_it(void **state)
     fc_destroy(c);
 }
 
+/* It was lost while it was leaving, and is back before it has left the view. */
+static void node_that_returns_amid_its_leave_owns_children_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    const struct ph_member *member = fc_hub(c, 0)->hub.cluster->members[1];
+    uint64_t generation = member->info.generation;
+    fc_start(c, 0, "w-[1..10]");
+    c->nodes[1]->busy = true;
+    fc_leave(c, 1);
+    fc_run(c, 100);
+    assert_int_equal(fc_members(c, 0)->owners.count, 1);
+    fc_kill(c, 1, true);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    for (unsigned ms = 0; ms < 100 && member->info.generation == generation; ms++)
+        fc_run(c, 1);
+    assert_true(member->info.in_view);
+    assert_int_equal(fc_members(c, 0)->owners.count, 2);
+    fc_settle(c);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +208,7 @@ int main(void)
         cmocka_unit_test(departure_of_an_earlier_generation_is_void),
         cmocka_unit_test(departure_with_an_addition_is_refused),
         cmocka_unit_test(only_those_are_told_that_need_and_know_it),
+        cmocka_unit_test(node_that_returns_amid_its_leave_owns_children_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
