@@ -87,13 +87,15 @@ static void touch_by_id(void *arg, const char *id, size_t length)
         ph_cluster_touch(hub, entry);
 }
 
-/* A scan that is under way ends first. In a large hub it takes longer than the pause between two
- * retries, and would never reach its last entries. */
 void ph_due_look(struct ph_hub *hub)
 {
     ph_reminders_take(&hub->cluster->reminders, hub->now_ms, touch_by_id, hub);
+    /* A scan that is under way ends first. In a large hub it takes longer than the pause between
+     * two retries, and would never reach its last entries. */
     if (hub->now_ms < hub->cluster->retry_ms || hub->cluster->scanning)
         return;
+    /* Each entry that still waits asks again in the scan, so outdated reminders make room. */
+    ph_reminders_fini(&hub->cluster->reminders);
     hub->cluster->retry_ms = PH_NEVER;
     ph_cluster_scan(hub);
 }

@@ -30,8 +30,8 @@ static inline bool ph_is_due(const struct ph_cluster *cluster, enum ph_due what)
 
 /* Compares this entry with its intent again, soon. */
 void ph_cluster_touch(struct ph_hub *, struct ph_entry *);
-/* The same at that time, or earlier: a look that finds it still waiting has to ask again. If very
- * many entries wait, it becomes a scan. PH_NEVER plans nothing. */
+/* The same at that time, or earlier: a look that finds it still waiting has to ask again. While
+ * the list of reminders is full, it plans a scan instead. PH_NEVER plans nothing. */
 void ph_due_touch_at(const struct ph_hub *, const struct ph_entry *, uint64_t when_ms);
 void ph_cluster_scan(struct ph_hub *);                      /* compares all entries, now … */
 void ph_due_scan_at(struct ph_cluster *, uint64_t when_ms); /* … or at that time */

@@ -379,7 +379,7 @@ static bool is_tried_nowhere(const struct ph_cluster *cluster, const struct ph_e
 }
 
 /* A process is running from its first moment, so it has recovered only after `max_seconds`. The
- * next look is planned for a whole second, since many children may wait, and then it is a scan. */
+ * next look is rounded up to a second, so that many children can share a scan. */
 static bool has_recovered(struct ph_hub *hub, const struct ph_entry *entry,
                           const struct ph_placement *at)
 {

@@ -27,7 +27,7 @@ void ph_move_pause_deferred(struct ph_hub *, const struct ph_transfer *, uint64_
 /* A leave or drain may have been called off. Then the next one does not inherit its pause. */
 void ph_move_pause_look(const struct ph_hub *, struct ph_entry *);
 
-/* Does a move to that member have to wait? Then a scan of all entries is planned for the end. */
+/* Does a move to that member have to wait? Then a look is planned for the end. */
 bool ph_move_pause_holds(struct ph_hub *, struct ph_entry *, const struct ph_member *target);
 
 #endif

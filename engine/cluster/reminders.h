@@ -31,7 +31,7 @@ bool ph_reminders_have(const struct ph_reminders *, const char *id, size_t lengt
 /* An id has one reminder, with the earliest time that was asked for. The list must not be full. */
 void ph_reminders_add(struct ph_reminders *, const char *id, size_t length, uint64_t when_ms);
 uint64_t ph_reminders_next_ms(const struct ph_reminders *); /* PH_NEVER: there is none */
-/* Removes those whose time has come, and calls `due` for each. It must not add any. */
+/* Removes those whose time has come, and calls `due` for each, which must not add any. */
 void ph_reminders_take(struct ph_reminders *, uint64_t now_ms,
                        void (*due)(void *arg, const char *id, size_t length), void *arg);
 

@@ -84,6 +84,27 @@ static void scan_serves_those_for_which_the_list_has_no_room(void **state)
     fc_destroy(c);
 }
 
+/* Children that have moved meanwhile were to be looked at when `consent.limit` is over. */
+static void outdated_reminders_cost_one_scan(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    fc_start(c, 0, "w-[1..2000]");
+    fc_run(c, 5000);
+    struct ph_cursor cursor = {0};
+    for (struct ph_entry *entry; reminders_of(c)->count < PH_REMINDERS_MAX &&
+                                 ph_directory_walk(hub->directory, &cursor, &entry, 1);)
+        ph_due_touch_at(hub, entry, c->now_ms + 60000);
+    size_t before = scans(c);
+    put_moves_off(c, "one");
+    c->nodes[0]->defers = true;
+    fc_run(c, 10000);
+    assert_true(c->nodes[0]->asked >= 10);
+    assert_int_equal(scans(c), before + 1);
+    fc_destroy(c);
+}
+
 static void plan(struct fake_cluster *c, const char *id, uint64_t after_ms)
 {
     struct ph_hub *hub = &fc_hub(c, 0)->hub;
@@ -131,6 +152,7 @@ int main(void)
         cmocka_unit_test(child_that_puts_its_move_off_causes_no_scan),
         cmocka_unit_test(child_that_cannot_start_anywhere_causes_no_scan),
         cmocka_unit_test(scan_serves_those_for_which_the_list_has_no_room),
+        cmocka_unit_test(outdated_reminders_cost_one_scan),
         cmocka_unit_test(each_id_keeps_its_earliest_time),
         cmocka_unit_test(reminder_outlives_its_entry),
     };
