@@ -43,7 +43,7 @@ void ph_due_arm(struct ph_hub *);
 /* Wakes the hub at that time too. For tasks that come up after ph_due_arm. */
 void ph_due_wake(struct ph_hub *, uint64_t when_ms);
 void ph_due_never(struct ph_hub *); /* the hub has ended */
-/* The timer has fired: begins the looks that are due, at single entries or at all. */
+/* The timer has fired: queues the entries whose time has come, and begins a scan that is due. */
 void ph_due_look(struct ph_hub *);
 
 #endif
