@@ -9,6 +9,16 @@ columns() { on n1 "$2" | cut -f "$1" | tr '\t' ' ' | paste -sd,; }
 shows() { [ "$(columns "$2" "$3")" = "$1" ]; }
 # Events have whole milliseconds, so a moment keeps its distance from those before and after it.
 moment() { tick && date -u +%FT%T.%3NZ && tick; }
+# Nodes go on calling the port of a lost one, and the kernel may give it to a node of the next hub.
+end_nodes()
+{
+    local pid
+    kill -TERM "${PIDS[@]}" 2>/dev/null
+    for pid in "${PIDS[@]}"; do
+        eventually is_gone "$pid"
+    done
+    PIDS=()
+}
 
 node n1 --listen 'tcp://127.0.0.1:*'
 seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
@@ -94,6 +104,7 @@ done
 expect_code 3 on n1 'causes 99999999'
 
 # A lost node keeps its children in `nodes` while no other one may take them over.
+end_nodes
 strict=(--listen 'tcp://127.0.0.1:*' --hub default:partition=static,static.size=2)
 node stays "${strict[@]}"
 node dies "${strict[@]}" --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/stays.log")"
@@ -101,6 +112,7 @@ expect_code 0 on stays 'wait nodes = 2 ; start w-[1..5] module=echo ; migrate al
 kill -KILL "$LAST"
 expect_code 0 on stays 'wait nodes = 1 and unknown = 5 ; nodes' -o jsonl
 has '"name":"dies".*"state":"down".*"children":5,' "$DIR/out"
+end_nodes
 
 brisk=(--listen 'tcp://127.0.0.1:*' --heartbeat 100ms --dead-after 6s --lease 5s)
 start_second()
@@ -138,6 +150,7 @@ locked=$(moment)
 expect '5 c' past 12,13 status
 expect_code 0 on back-a 'unlock name=c'
 expect '5 ' past 12,13 status "$locked"
+end_nodes
 
 # The restarts of `activity` are those of crashes, also before `alive=`, and not the runs of a job.
 node loop
