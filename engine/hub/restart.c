@@ -187,6 +187,18 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
     ph_super_set_deadline(hub, child, delay);
 }
 
+/* If the earlier restarts were forgotten, the later ones would be too far apart to reach the limit,
+ * and the child would never be given up. */
+void ph_restart_allow_for_delay(const struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_supervision *supervision = child->supervision;
+    uint64_t due_ms = supervision->deadline.timer.deadline_ms;
+    if (!ph_super_restarts(child) || hub->now_ms <= due_ms)
+        return;
+    for (uint32_t i = 0; i < supervision->restart_count; i++)
+        supervision->restarts[i] += hub->now_ms - due_ms;
+}
+
 /* A restart that is planned only comes sooner, and only within the restart rate. The tries of one
  * that was given up begin anew. */
 void ph_restart_follow_edit(struct ph_hub *hub, struct ph_child *child,

@@ -128,6 +128,9 @@ void ph_super_lose_place(struct ph_hub *, struct ph_child *);
 
 /* Does the restart policy want another instance after that end? */
 bool ph_restart_is_wanted(const struct ph_spec *, const struct ph_exit *);
+/* The back-off is over. The time by which the hub is late, as after a stall, is left out of
+ * `max_seconds`. */
+void ph_restart_allow_for_delay(const struct ph_hub *, struct ph_child *);
 /* The child has got another spec in place of `before`. If it waits after a crash, plans its next
  * launch by that. */
 void ph_restart_follow_edit(struct ph_hub *, struct ph_child *, const struct ph_spec *before);

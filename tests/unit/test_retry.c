@@ -185,6 +185,51 @@ static void child_starts_again_if_the_keeper_has_missed_a_renewal(void **state)
     }
 }
 
+/* Lets a child fail at each start until it is given up, with a stall of the node in the back-off
+ * before that restart. Returns the number of its starts. */
+static size_t starts_until_given_up(struct fake_hub *fake, const char *id, size_t stall_before)
+{
+    run_child(fake, id, "");
+    for (size_t restart = 1; restart < 50 && fake_state(fake, id) != PH_STATE_FAILED; restart++) {
+        fake_down(fake, id, PH_EXIT_CODE, 3);
+        if (fake_state(fake, id) != PH_STATE_BACKOFF)
+            continue;
+        if (restart == stall_before) {
+            fake->now_ms += 300000;
+            fake_work(fake);
+        } else {
+            fake_advance_next(fake);
+        }
+    }
+    assert_state(fake, id, PH_STATE_FAILED);
+    return fake_count_calls(fake, FAKE_START, id);
+}
+
+/* A child that fails at once is given up after ten restarts, whenever its node stands still. */
+static void stall_does_not_keep_a_failing_child_from_being_given_up(void **state)
+{
+    for (size_t restart = 2; restart <= 10; restart++) {
+        char id[8];
+        snprintf(id, sizeof id, "c%zu", restart);
+        assert_int_equal(starts_until_given_up(*state, id, restart), 11);
+    }
+}
+
+/* Restarts before a stall are still forgotten when the child has run long enough after it. */
+static void restarts_before_a_stall_are_forgotten_in_time(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "c", "max_restarts=2 max_seconds=10s");
+    crash_once(fake, "c");
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    fake->now_ms += 300000;
+    fake_work(fake);
+    fake_up(fake, "c");
+    fake_advance(fake, 10000);
+    crash_once(fake, "c");
+    assert_state(fake, "c", PH_STATE_RUNNING);
+}
+
 #define RETRY_TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -197,6 +242,8 @@ int main(void)
         RETRY_TEST(start_that_never_ran_is_tried_again),
         RETRY_TEST(try_ends_when_the_child_is_handed_on),
         RETRY_TEST(child_starts_again_if_the_keeper_has_missed_a_renewal),
+        RETRY_TEST(stall_does_not_keep_a_failing_child_from_being_given_up),
+        RETRY_TEST(restarts_before_a_stall_are_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
