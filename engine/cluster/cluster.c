@@ -224,7 +224,7 @@ static void look_behind_gate(struct ph_hub *hub)
     hub->gate_fell = false;
     ph_view_decide_at(hub->cluster, hub->now_ms);
     ph_cluster_look_again(hub->cluster, hub->now_ms);
-    ph_cluster_scan(hub);
+    ph_due_unlocked(hub);
 }
 
 /* The order matters: a task may make later ones due. Intents are sent before the requests that rely

@@ -57,6 +57,18 @@ void ph_due_scan_at(struct ph_cluster *cluster, uint64_t when_ms)
         cluster->retry_ms = when_ms;
 }
 
+void ph_due_scan_at_unlock(struct ph_cluster *cluster)
+{
+    cluster->scans_at_unlock = true;
+}
+
+void ph_due_unlocked(struct ph_hub *hub)
+{
+    if (hub->cluster->scans_at_unlock)
+        ph_cluster_scan(hub);
+    hub->cluster->scans_at_unlock = false;
+}
+
 void ph_due_touch_at(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t when_ms)
 {
     struct ph_cluster *cluster = hub->cluster;

@@ -35,6 +35,8 @@ void ph_cluster_touch(struct ph_hub *, struct ph_entry *);
 void ph_due_touch_at(const struct ph_hub *, const struct ph_entry *, uint64_t when_ms);
 void ph_cluster_scan(struct ph_hub *);                      /* compares all entries, now … */
 void ph_due_scan_at(struct ph_cluster *, uint64_t when_ms); /* … or at that time */
+void ph_due_scan_at_unlock(struct ph_cluster *); /* … or when the level of the gate falls */
+void ph_due_unlocked(struct ph_hub *);           /* it has fallen */
 /* Calls ph_cluster_review at that time at the latest. */
 void ph_cluster_look_again(struct ph_cluster *, uint64_t when_ms);
 

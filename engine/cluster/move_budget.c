@@ -127,8 +127,12 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         return false;
     bool urgent = ph_move_is_urgent(hub, entry, target);
     bool locked = hub->gate.level > 0 && !cluster->members[0]->info.draining;
-    if ((cluster->moves.order != PH_MOVES_RESUME || locked) && !urgent)
-        return false; /* the end of the pause or lock causes a scan of all entries */
+    if (cluster->moves.order != PH_MOVES_RESUME && !urgent)
+        return false; /* the end of the pause causes a scan of all entries */
+    if (locked && !urgent) {
+        ph_due_scan_at_unlock(cluster);
+        return false;
+    }
     if (hub->now_ms < cluster->moves.join_hold_ms && !urgent && !cluster->members[0]->info.draining)
         cluster->moves.hold_ms = cluster->moves.join_hold_ms;
     else if (!is_view_known(hub, target) || is_returning(hub, target))

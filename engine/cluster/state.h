@@ -121,6 +121,7 @@ struct ph_cluster {
     /* By due.c: */
     unsigned due;                  /* tasks for the end of this step: enum ph_due */
     uint64_t retry_ms;             /* next scan of all entries; PH_NEVER: none is planned */
+    bool scans_at_unlock;          /* a lock has held a move back */
     struct ph_reminders reminders; /* entries to look at later */
     struct ph_hub_timer timer;     /* fires at the earliest deadline of the cluster half */
     uint64_t armed_ms;             /* deadline that the timer is set to */

@@ -105,6 +105,28 @@ static void outdated_reminders_cost_one_scan(void **state)
     fc_destroy(c);
 }
 
+/* The second lock outlasts the first, and keeps a child from returning to its owner. */
+static void end_of_a_lock_causes_a_scan_only_if_a_move_has_waited(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, fc_start_one(c, id), "n2"), 1000), 0);
+    fake_lock(fc_hub(c, 1), "short", 50, 1000);
+    fake_lock(fc_hub(c, 1), "long", 20, 2000);
+    fc_pin(c, 0, id, "");
+    fc_run(c, 1500);
+    assert_int_equal(fc_where(c, id), 1);
+    fc_run(c, 600);
+    assert_int_equal(fc_where(c, id), 0);
+    fc_settle(c);
+    size_t before = scans(c);
+    fake_lock(fc_hub(c, 1), "idle", 50, 100);
+    fc_run(c, 200);
+    assert_int_equal(scans(c), before);
+    fc_destroy(c);
+}
+
 static void plan(struct fake_cluster *c, const char *id, uint64_t after_ms)
 {
     struct ph_hub *hub = &fc_hub(c, 0)->hub;
@@ -152,6 +174,7 @@ int main(void)
         cmocka_unit_test(child_that_puts_its_move_off_causes_no_scan),
         cmocka_unit_test(child_that_cannot_start_anywhere_causes_no_scan),
         cmocka_unit_test(scan_serves_those_for_which_the_list_has_no_room),
+        cmocka_unit_test(end_of_a_lock_causes_a_scan_only_if_a_move_has_waited),
         cmocka_unit_test(outdated_reminders_cost_one_scan),
         cmocka_unit_test(each_id_keeps_its_earliest_time),
         cmocka_unit_test(reminder_outlives_its_entry),
