@@ -24,7 +24,7 @@ set(PH_ONE_THREAD
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
   unit/loop unit/mailbox unit/mesh_attachments unit/mesh_turns unit/option_record
-  contract/child_protocol)
+  unit/wait_pause contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -129,6 +129,7 @@ target_link_libraries(ph_test_lang PUBLIC ph_ipc PkgConfig::CMOCKA)
 ph_test(unit command_read ph_test_lang)
 ph_test(unit expr ph_test_lang)
 ph_test(unit each ph_ipc)
+ph_test(unit wait_pause ph_ipc)
 ph_test(unit row ph_ipc)
 ph_test(unit run ph_test_lang)
 ph_test(unit script ph_test_lang)

@@ -6,18 +6,12 @@
 #include "engine/base/op.h"
 #include "engine/node/host.h"
 #include "ipc/command/condition.h"
+#include "ipc/command/wait_pause.h"
 
-/*
- * How often `wait` evaluates its condition. It sleeps until the hub has a new status snapshot, so
- * it costs nothing while nothing changes. On a busy hub it also pauses after each evaluation. The
- * pause grows with the number of open waits and with the cost of an evaluation. So 1,000 waits
- * together evaluate some thousand times a second, however busy the hub is.
- */
+/* `wait` sleeps until the hub has a new status snapshot, so it costs nothing while nothing changes.
+ * On a busy hub it also pauses after each evaluation (wait_pause.h). */
 enum {
     WAIT_TIMEOUT_MS = 30000,
-    WAITS_PER_MS = 8, /* number of open waits that make the pause 1 ms longer */
-    COST_FACTOR = 5,  /* an evaluation takes a sixth of the time at most */
-    PAUSE_MAX_MS = 1000,
     TIMED_MS = 100, /* pause if the condition uses fields that change without a snapshot */
     CATCH_UP_MS = 5000,
     LOOK_MS = 1000, /* `timeout=0` only looks, but not at a snapshot from before the last request */
@@ -27,8 +21,7 @@ static uint64_t pause_of(struct ph_session *session, uint64_t cost_ns)
 {
     /* Relaxed: the number only influences the pause. */
     unsigned waits = atomic_load_explicit(&session->node->waits, memory_order_relaxed);
-    uint64_t pause_ms = 1 + waits / WAITS_PER_MS + COST_FACTOR * cost_ns / 1000000;
-    return pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS;
+    return ph_wait_pause_ms(waits, cost_ns);
 }
 
 static uint64_t earlier(uint64_t a, uint64_t b)
