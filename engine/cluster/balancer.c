@@ -43,6 +43,29 @@ static uint16_t find_leader(const struct ph_cluster *cluster)
     return eldest->slot;
 }
 
+static void set_load(struct ph_member *member, uint16_t load)
+{
+    member->info.load = load;
+    member->info.has_load = true;
+}
+
+/* A member without a score gets the mean of the view. If it counted as idle, it would draw most of
+ * the children that start as it joins, and they would stay there. */
+static void estimate_loads(struct ph_cluster *cluster)
+{
+    unsigned sum = 0, count = 0;
+    for (uint16_t slot = 0; slot < cluster->count; slot++) {
+        const struct ph_member_info *info = &cluster->members[slot]->info;
+        if (info->in_view && info->has_load) {
+            sum += info->load;
+            count++;
+        }
+    }
+    for (uint16_t slot = 0; count && slot < cluster->count; slot++)
+        if (!cluster->members[slot]->info.has_load)
+            cluster->members[slot]->info.load = (uint16_t)(sum / count);
+}
+
 static void tell_hook(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -96,13 +119,13 @@ static void push_board(struct ph_hub *hub, struct ph_hub_timer *timer)
     struct ph_text list = PH_TEXT_INIT;
     if (board->leader != 0)
         return;
+    for (uint16_t slot = 0; slot < cluster->count; slot++)
+        if (board->scored[slot] && board->scored[slot] == cluster->members[slot]->info.generation)
+            set_load(cluster->members[slot], board->scores[slot]);
+    estimate_loads(cluster);
     ph_pack_array(&list, cluster->count);
-    for (uint16_t slot = 0; slot < cluster->count; slot++) {
-        struct ph_member *member = cluster->members[slot];
-        if (board->scored[slot] == member->info.generation)
-            member->info.load = board->scores[slot];
-        pack_load(&list, member, member->info.load);
-    }
+    for (uint16_t slot = 0; slot < cluster->count; slot++)
+        pack_load(&list, cluster->members[slot], cluster->members[slot]->info.load);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         send_loads(hub, cluster->members[slot], &list);
     ph_text_fini(&list);
@@ -152,7 +175,7 @@ void ph_cluster_read_loads(struct ph_hub *hub, struct ph_member *from, struct ph
         if (frame->broken)
             return;
         if (member && leads)
-            member->info.load = load;
+            set_load(member, load);
         else if (board && member == from)
             take_score(hub, from, load);
     }
@@ -236,6 +259,7 @@ uint16_t ph_balancer_review(struct ph_hub *hub)
     if (board->view != cluster->view)
         report(hub, board);
     board->view = cluster->view;
+    estimate_loads(cluster);
     return leader;
 }
 

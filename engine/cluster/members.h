@@ -71,6 +71,7 @@ struct ph_member_info {
 
     /* By balancer.c: */
     uint16_t load; /* its last score, up to PH_LOAD_FULL */
+    bool has_load; /* that is from a scoreboard, and no estimate of this node */
 
     /* By congestion.c: */
     bool congested; /* it has too many messages and events of this node to read */

@@ -66,6 +66,51 @@ static void busy_node_gets_fewer_children(void **state)
     fc_destroy(c);
 }
 
+/* From its first moment in a view: children that start then would crowd on it, and stay. */
+static void new_node_counts_with_the_mean_load_until_its_score_comes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, OPTIONS);
+    c->nodes[0]->load = 100;
+    fc_run(c, 5000);
+    fc_begin(c, 2, c->options);
+    c->nodes[2]->load = 100;
+    fc_link_all(c);
+    for (unsigned ms = 0; ms < 2000; ms++) {
+        for (unsigned node = 0; node < 2; node++)
+            if (fc_members(c, node)->in_view == 3)
+                assert_true(load_of(c, node, "n3") == 400 || load_of(c, node, "n3") == 800);
+        fc_run(c, 1);
+    }
+    assert_int_equal(load_of(c, 1, "n3"), 800);
+    fc_destroy(c);
+}
+
+static void measure_never(void *context)
+{
+    (void)context;
+}
+
+/* Each scoreboard has the mean of its own scores for a node that has sent none. */
+static void estimate_follows_the_other_scores(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, OPTIONS);
+    fc_begin(c, 2, c->options);
+    struct ph_work_port port = *fc_hub(c, 2)->hub.ports.work;
+    port.measure = measure_never;
+    fc_hub(c, 2)->hub.ports.work = &port;
+    fc_link_all(c);
+    fc_settle(c);
+    c->nodes[0]->load = 100;
+    for (unsigned i = 0; i < 50; i++) {
+        fc_run(c, 100);
+        assert_int_equal(load_of(c, 1, "n3"), load_of(c, 1, "n1") / 2);
+    }
+    assert_int_equal(load_of(c, 2, "n3"), 400);
+    fc_destroy(c);
+}
+
 /* Not all to the one node that is the least loaded in this interval. */
 static void single_starts_go_to_all_nodes(void **state)
 {
@@ -272,6 +317,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(eldest_node_leads),
         cmocka_unit_test(busy_node_gets_fewer_children),
+        cmocka_unit_test(new_node_counts_with_the_mean_load_until_its_score_comes),
+        cmocka_unit_test(estimate_follows_the_other_scores),
         cmocka_unit_test(single_starts_go_to_all_nodes),
         cmocka_unit_test(each_score_has_its_own_history),
         cmocka_unit_test(score_weighs_all_four_figures),
