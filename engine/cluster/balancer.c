@@ -50,20 +50,22 @@ static void set_load(struct ph_member *member, uint16_t load)
 }
 
 /* A member without a score gets the mean of the view. If it counted as idle, it would draw most of
- * the children that start as it joins, and they would stay there. */
+ * the children that start as it joins, and they would stay there. A score from before an absence
+ * says as little. */
 static void estimate_loads(struct ph_cluster *cluster)
 {
     unsigned sum = 0, count = 0;
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
-        const struct ph_member_info *info = &cluster->members[slot]->info;
-        if (info->in_view && info->has_load) {
+        struct ph_member_info *info = &cluster->members[slot]->info;
+        info->has_load &= info->in_view;
+        if (info->has_load) {
             sum += info->load;
             count++;
         }
     }
-    for (uint16_t slot = 0; count && slot < cluster->count; slot++)
+    for (uint16_t slot = 0; slot < cluster->count; slot++)
         if (!cluster->members[slot]->info.has_load)
-            cluster->members[slot]->info.load = (uint16_t)(sum / count);
+            cluster->members[slot]->info.load = (uint16_t)(count ? sum / count : 0);
 }
 
 static void tell_hook(struct ph_hub *hub)
@@ -237,6 +239,8 @@ static struct ph_scoreboard *board_of(struct ph_cluster *cluster)
         cluster->scoreboard->sample.fire = measure;
         cluster->scoreboard->push.fire = push_board;
         cluster->scoreboard->leader = PH_NO_MEMBER;
+        for (uint16_t slot = 0; slot < cluster->count; slot++)
+            cluster->members[slot]->info.has_load = false; /* the hub may have balanced before */
     }
     return cluster->scoreboard;
 }

@@ -86,6 +86,42 @@ static void new_node_counts_with_the_mean_load_until_its_score_comes(void **stat
     fc_destroy(c);
 }
 
+/* It was idle when it went, and is as busy as the others when it is back. */
+static void node_that_returns_does_not_count_with_its_old_score(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS);
+    fc_kill(c, 2, true);
+    c->nodes[0]->load = c->nodes[1]->load = 100;
+    fc_run(c, 5000);
+    fc_begin(c, 2, c->options);
+    c->nodes[2]->load = 100;
+    fc_link_all(c);
+    for (unsigned ms = 0; ms < 2000; ms++) {
+        for (unsigned node = 0; node < 2; node++)
+            if (fc_members(c, node)->in_view == 3)
+                assert_int_equal(load_of(c, node, "n3"), 800);
+        fc_run(c, 1);
+    }
+    assert_int_equal(fc_members(c, 1)->in_view, 3);
+    fc_destroy(c);
+}
+
+/* All nodes count alike until there are new ones. */
+static void scores_do_not_outlast_another_distribution(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, OPTIONS);
+    c->nodes[1]->load = 100;
+    fc_run(c, 5000);
+    assert_int_equal(fc_set(c, 0, "distribution=hash\n"), 0);
+    fc_settle(c);
+    c->nodes[1]->load = 0;
+    assert_int_equal(fc_set(c, 0, "distribution=balancer\n"), 0);
+    assert_int_equal(load_of(c, 0, "n2"), 0);
+    fc_destroy(c);
+}
+
 static void measure_never(void *context)
 {
     (void)context;
@@ -318,6 +354,8 @@ int main(void)
         cmocka_unit_test(eldest_node_leads),
         cmocka_unit_test(busy_node_gets_fewer_children),
         cmocka_unit_test(new_node_counts_with_the_mean_load_until_its_score_comes),
+        cmocka_unit_test(node_that_returns_does_not_count_with_its_old_score),
+        cmocka_unit_test(scores_do_not_outlast_another_distribution),
         cmocka_unit_test(estimate_follows_the_other_scores),
         cmocka_unit_test(single_starts_go_to_all_nodes),
         cmocka_unit_test(each_score_has_its_own_history),
