@@ -85,6 +85,7 @@ add_library(ph_ipc STATIC
   command/path_word.c
   command/pick.c
   command/plan.c
+  command/meeting.c
   command/move_wait.c
   command/rewind.c
   command/run.c

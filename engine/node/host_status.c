@@ -15,6 +15,7 @@ struct ph_snapshot {
     struct ph_status status;
     uint64_t members; /* version of the list of members */
     bool stopped;     /* the hub has ended, which its status does not show */
+    bool to_meet;     /* see ph_host_is_to_meet */
     struct rcu_head rcu;
     struct ph_snapshot *next; /* next one to be freed with it */
 };
@@ -47,6 +48,7 @@ static bool is_news(struct ph_host *host, const struct ph_snapshot *next)
         atomic_load_explicit(&host->snapshot, memory_order_relaxed);
     const struct ph_status *old = snapshot ? &snapshot->status : NULL, *now = &next->status;
     return !old || snapshot->members != next->members || snapshot->stopped != next->stopped ||
+           snapshot->to_meet != next->to_meet ||
            memcmp(old->by_state, now->by_state, sizeof now->by_state) != 0 ||
            old->children != now->children || old->local != now->local || old->nodes != now->nodes ||
            old->migrating != now->migrating || old->settled != now->settled ||
@@ -67,6 +69,7 @@ bool ph_host_publish(struct ph_host *host)
     ph_hub_snapshot(&host->hub, &snapshot->status);
     snapshot->members = members ? members->version : 0;
     snapshot->stopped = host->hub.stopped;
+    snapshot->to_meet = ph_cluster_is_to_meet(&host->hub) && !host->hub.stopping;
     if (!is_news(host, snapshot)) {
         ph_free(snapshot);
         return false;
@@ -104,6 +107,16 @@ uint64_t ph_count(const struct ph_hub *hub)
     uint64_t children = ph_rcu_load(&host->snapshot)->status.children;
     ph_rcu_exit();
     return children;
+}
+
+bool ph_host_is_to_meet(struct ph_host *host, uint64_t *version)
+{
+    ph_rcu_enter();
+    const struct ph_snapshot *snapshot = ph_rcu_load(&host->snapshot);
+    bool to_meet = snapshot->to_meet;
+    *version = snapshot->status.version;
+    ph_rcu_exit();
+    return to_meet;
 }
 
 static uint64_t version_of(const struct ph_host *host_const)

@@ -12,4 +12,8 @@ bool ph_host_publish(struct ph_host *);
 /* When the host is freed. */
 void ph_host_free_snapshots(struct ph_host *);
 
+/* Any thread: has the hub yet to meet the other nodes, and to learn their children? `version` is
+ * that of the snapshot which says so. */
+bool ph_host_is_to_meet(struct ph_host *, uint64_t *version);
+
 #endif

@@ -13,6 +13,7 @@
 #include "ipc/command/command_result.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/inquiry.h"
+#include "ipc/command/meeting.h"
 #include "ipc/command/starting.h"
 
 enum {
@@ -453,6 +454,8 @@ int ph_command_send(struct ph_session *session, const struct ph_args *args)
     const struct ph_word *id = args->words[0];
     struct ph_hub *hub = session->hub;
     int rc = ph_send(hub, id->text, args->text, strlen(args->text));
+    if (ph_meeting_may_find(session, args, rc))
+        rc = ph_send(hub, id->text, args->text, strlen(args->text));
     if (rc < 0)
         return message_error(session, id, rc);
     return ph_session_answer(session, NULL, "sent", PH_VALUES(PH_STR("id", id->text)));
@@ -474,6 +477,8 @@ int ph_command_call(struct ph_session *session, const struct ph_args *args)
     struct ph_hub *hub = session->hub;
     struct ph_op *op;
     int rc = ph_call(hub, id->text, args->text, strlen(args->text), &op);
+    if (ph_meeting_may_find(session, args, rc))
+        rc = ph_call(hub, id->text, args->text, strlen(args->text), &op);
     if (rc < 0)
         return message_error(session, id, rc);
     uint64_t timeout_ms = ph_args_timeout(args, CALL_TIMEOUT_MS);

@@ -11,6 +11,7 @@
 #include "engine/base/op.h"
 #include "engine/hub/locks.h"
 #include "engine/node/host.h"
+#include "ipc/command/meeting.h"
 
 enum { GATE_TIMEOUT_MS = 30000 };
 
@@ -228,6 +229,8 @@ int ph_command_dispatch(struct ph_session *session, const struct ph_args *args)
     options.members = members_of(ph_args_text(args, "to"), &options.nodes);
     const char *payload = ph_args_text(args, "payload");
     int rc = ph_dispatch(hub, event, payload ? payload : "", &options, &op, &error);
+    if (ph_meeting_may_find(session, args, rc))
+        rc = ph_dispatch(hub, event, payload ? payload : "", &options, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, &error);
     rc = ph_session_wait(session, op, GATE_TIMEOUT_MS);

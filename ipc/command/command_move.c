@@ -13,6 +13,7 @@
 #include "engine/node/node.h"
 #include "ipc/command/command_check.h"
 #include "ipc/command/command_result.h"
+#include "ipc/command/meeting.h"
 #include "ipc/command/move_wait.h"
 #include "ipc/command/subject.h"
 
@@ -57,6 +58,7 @@ int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
     struct ph_ids ids = {0};
     struct ph_op *op = NULL;
     struct ph_error error = {0};
+    ph_meeting_await_node(session, args, node->text);
     int rc = ph_session_targets(session, args, args->word_count - 2, &hub, &ids);
     if (rc < 0)
         return rc;
@@ -115,6 +117,7 @@ int ph_command_drain(struct ph_session *session, const struct ph_args *args)
         return ph_session_error(session, node, PH_EREFUSED,
                                 "nowhere to go: this node has no links to others");
     ph_args_number(args, "deadline", &deadline_ms);
+    ph_meeting_await_node(session, args, node->text);
     int rc = deadline_ms == UINT64_MAX ? ph_drain(hub, node->text, true, &op, &error)
                                        : ph_drain_within(hub, node->text, deadline_ms, &op, &error);
     if (rc < 0)
@@ -139,6 +142,7 @@ int ph_command_undrain(struct ph_session *session, const struct ph_args *args)
         return no_node(session, node);
     if (!ph_hub_directory(hub))
         return ph_session_under_way(session, "undrained", false);
+    ph_meeting_await_node(session, args, node->text);
     int rc = ph_drain(hub, node->text, false, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, node, rc, &error);

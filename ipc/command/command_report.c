@@ -8,6 +8,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "ipc/command/meeting.h"
 #include "ipc/command/target.h"
 
 enum { FAILURES_SAID = 10 };
@@ -238,6 +239,9 @@ int ph_session_init_target(struct ph_session *session, const struct ph_args *arg
         return ph_session_error(session, NULL, PH_EUSAGE,
                                 "which children? an id, a glob, a range, tag:NAME, node:NAME, "
                                 "all, or where EXPR");
+    rc = ph_meeting_await_target(session, args, count);
+    if (rc < 0)
+        return rc;
     rc = ph_target_init(target, hub, args->words, count, args->expr, &error);
     if (rc < 0) {
         ph_say_error(session->sink, session->form,

@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# Commands of a node that has not met the others yet find the children and nodes of the hub.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+linked=(--listen 'tcp://127.0.0.1:*')
+node a "${linked[@]}"
+a=$LAST
+seed=$(on a config | awk -F'\t' '$2 == "advertise" { print $3 }')
+guests=0
+
+# guest COMMAND: the first command of a new node. Node a answers only when that is about to run.
+guest()
+{
+    local name=guest$((++guests))
+    kill -STOP "$a"
+    background "$name" "$PROCHUB" --name "$name" "${linked[@]}" --join "$seed" \
+        -e 'echo asks' -e "$1" -e 'wait settled'
+    eventually grep -qs asks "$DIR/$name.out"
+    kill -CONT "$a"
+    wait "$LAST" || fail "$1: $(cat "$DIR/$name.log")"
+}
+
+for target in 'w-*' tag:web all node:a 'where state = running'; do
+    expect_code 0 on a 'wait nodes = 1' 'start w-[1..20] module=counter tags=web on=a'
+    guest "stop $target"
+    expect 0 on a 'wait settled' 'count all'
+done
+
+expect_code 0 on a 'start c module=counter on=a' 'call c inc'
+guest 'restart c*'
+expect 0 on a 'call c get'
+guest 'send c inc'
+guest 'call c inc'
+expect 2 on a 'call c get'
+guest 'migrate c to a'
+guest 'undrain a'
+guest 'dispatch news to=a'
+
+# After `leave` and `join` it is the same.
+node b "${linked[@]}" --join "$seed"
+expect_code 0 on b 'wait count(c) = 1' leave
+kill -STOP "$a"
+expect_code 5 on b "join $seed" 'stop c* timeout=50ms'
+has 'nothing was done: this node has not met the others' "$DIR/err"
+expect_code 3 on b 'call c get timeout=50ms'
+kill -CONT "$a"
+expect_code 0 on b 'stop c*'
+expect 0 on a 'wait settled' 'count all'
