@@ -599,6 +599,17 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
+/* The time by which a restart is late, as after a stall or a wait for other children, is left out
+ * of `max_seconds`. Otherwise the first, quick restarts would be forgotten, the later ones are too
+ * far apart to reach the limit, and the child would never be given up. */
+static void allow_for_delay(const struct ph_hub *hub, struct ph_supervision *supervision)
+{
+    uint64_t late_ms = ph_age_ms(supervision->due_ms, hub->now_ms);
+    for (uint32_t i = 0; i < supervision->restart_count; i++)
+        supervision->restarts[i] += late_ms;
+    supervision->due_ms = 0;
+}
+
 /* The place comes last, so that a child is only handed on when it could start. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
@@ -615,6 +626,8 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
             ph_child_order(child, (struct ph_order){.type = PH_ORDER_UPDATE});
         return;
     }
+    if (child->supervision && child->supervision->due_ms)
+        allow_for_delay(hub, child->supervision);
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);
     struct ph_spec *plain = NULL;

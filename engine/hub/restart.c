@@ -170,6 +170,7 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
     uint64_t delay = restart_delay(hub, supervision, supervision->failures);
     supervision->failures++;
     supervision->restarting = true;
+    supervision->due_ms = hub->now_ms + delay;
     note_restart(hub, supervision);
     if (delay == 0) {
         child->cause = cause;
@@ -185,18 +186,6 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
                       supervision->restart_count, spec->max_restarts, ph_text_str(&window));
     ph_text_fini(&window);
     ph_super_set_deadline(hub, child, delay);
-}
-
-/* If the earlier restarts were forgotten, the later ones would be too far apart to reach the limit,
- * and the child would never be given up. */
-void ph_restart_allow_for_delay(const struct ph_hub *hub, struct ph_child *child)
-{
-    struct ph_supervision *supervision = child->supervision;
-    uint64_t due_ms = supervision->deadline.timer.deadline_ms;
-    if (!ph_super_restarts(child) || hub->now_ms <= due_ms)
-        return;
-    for (uint32_t i = 0; i < supervision->restart_count; i++)
-        supervision->restarts[i] += hub->now_ms - due_ms;
 }
 
 /* A restart that is planned only comes sooner, and only within the restart rate. The tries of one

@@ -469,7 +469,6 @@ static void idle_launch(struct ph_hub *hub, struct ph_child *child, struct ph_su
 static void backoff_deadline(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
-    ph_restart_allow_for_delay(hub, child);
     ph_super_relaunch(hub, child);
 }
 

@@ -64,6 +64,7 @@ struct ph_supervision {
     uint8_t stalls;       /* of the node, that its end was given more time for */
     uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
     uint64_t launched_ms; /* when the last instance was started, if the record existed then */
+    uint64_t due_ms;      /* time for which the next restart is planned; 0: none is */
     uint64_t turn_ms;     /* backoff: its turn in the restart queue; 0: it waits for none */
     union {
         uint64_t running_since_ms; /* moving: for an instance that goes on */
@@ -128,9 +129,6 @@ void ph_super_lose_place(struct ph_hub *, struct ph_child *);
 
 /* Does the restart policy want another instance after that end? */
 bool ph_restart_is_wanted(const struct ph_spec *, const struct ph_exit *);
-/* The back-off is over. The time by which the hub is late, as after a stall, is left out of
- * `max_seconds`. */
-void ph_restart_allow_for_delay(const struct ph_hub *, struct ph_child *);
 /* The child has got another spec in place of `before`. If it waits after a crash, plans its next
  * launch by that. */
 void ph_restart_follow_edit(struct ph_hub *, struct ph_child *, const struct ph_spec *before);

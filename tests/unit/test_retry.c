@@ -185,34 +185,49 @@ static void child_starts_again_if_the_keeper_has_missed_a_renewal(void **state)
     }
 }
 
-/* Lets a child fail at each start until it is given up, with a stall of the node in the back-off
- * before that restart. Returns the number of its starts. */
-static size_t starts_until_given_up(struct fake_hub *fake, const char *id, size_t stall_before)
+/* Lets a child fail at once so many times, or until it is given up. Returns its restarts. */
+static size_t crash_loop(struct fake_hub *fake, const char *id, size_t most)
 {
-    run_child(fake, id, "");
-    for (size_t restart = 1; restart < 50 && fake_state(fake, id) != PH_STATE_FAILED; restart++) {
+    for (size_t restarts = 0; restarts < most; restarts++) {
         fake_down(fake, id, PH_EXIT_CODE, 3);
-        if (fake_state(fake, id) != PH_STATE_BACKOFF)
-            continue;
-        if (restart == stall_before) {
-            fake->now_ms += 300000;
-            fake_work(fake);
-        } else {
+        if (fake_state(fake, id) == PH_STATE_FAILED)
+            return restarts;
+        if (fake_state(fake, id) == PH_STATE_BACKOFF)
             fake_advance_next(fake);
-        }
     }
-    assert_state(fake, id, PH_STATE_FAILED);
-    return fake_count_calls(fake, FAKE_START, id);
+    return most;
 }
 
 /* A child that fails at once is given up after ten restarts, whenever its node stands still. */
 static void stall_does_not_keep_a_failing_child_from_being_given_up(void **state)
 {
-    for (size_t restart = 2; restart <= 10; restart++) {
+    struct fake_hub *fake = *state;
+    for (size_t before = 1; before < 10; before++) {
         char id[8];
-        snprintf(id, sizeof id, "c%zu", restart);
-        assert_int_equal(starts_until_given_up(*state, id, restart), 11);
+        snprintf(id, sizeof id, "c%zu", before);
+        run_child(fake, id, "");
+        crash_loop(fake, id, before);
+        fake_down(fake, id, PH_EXIT_CODE, 3);
+        fake->now_ms += 300000;
+        fake_work(fake);
+        assert_int_equal(crash_loop(fake, id, 50), 9 - before);
     }
+}
+
+/* The same if it has to wait for a child that it needs. */
+static void wait_for_others_does_not_keep_a_failing_child_from_being_given_up(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "db", "");
+    run_child(fake, "c", "after=db");
+    crash_loop(fake, "c", 8);
+    fake_down(fake, "db", PH_EXIT_CODE, 3);
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    fake_advance(fake, 45000);
+    assert_state(fake, "c", PH_STATE_BACKOFF);
+    fake_up(fake, "db");
+    fake_advance(fake, 20);
+    assert_int_equal(crash_loop(fake, "c", 50), 1);
 }
 
 /* Restarts before a stall are still forgotten when the child has run long enough after it. */
@@ -243,6 +258,7 @@ int main(void)
         RETRY_TEST(try_ends_when_the_child_is_handed_on),
         RETRY_TEST(child_starts_again_if_the_keeper_has_missed_a_renewal),
         RETRY_TEST(stall_does_not_keep_a_failing_child_from_being_given_up),
+        RETRY_TEST(wait_for_others_does_not_keep_a_failing_child_from_being_given_up),
         RETRY_TEST(restarts_before_a_stall_are_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
