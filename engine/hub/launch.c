@@ -241,9 +241,8 @@ static void leave_queue(struct ph_hub *hub, struct ph_supervision *supervision)
     supervision->turn_ms = 0;
 }
 
-/* A child that was given up waits for another node, and is not `failed` any more. If it stays here
- * its back-off begins anew: with the longest one it might never be given up again. */
-static void end_try(struct ph_supervision *supervision)
+/* The back-off begins anew, too: with the longest one the child might never be given up again. */
+void ph_super_end_try(struct ph_supervision *supervision)
 {
     supervision->retrying = false;
     supervision->failures = supervision->restart_count = 0;
@@ -260,7 +259,7 @@ void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_stat
         if (state != PH_STATE_BACKOFF)
             leave_queue(hub, child->supervision);
         else if (child->supervision->retrying)
-            end_try(child->supervision);
+            ph_super_end_try(child->supervision); /* it waits for another node */
     }
     if (state == PH_STATE_RUNNING || state == PH_STATE_FAILED)
         ph_after_changed(hub, child->id, child->id_length);

@@ -129,10 +129,8 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
         supervision->restored = supervision->anew = false;
         supervision->was_past = 0;
     }
-    if (supervision && supervision->retrying) { /* it has all its restarts again */
-        supervision->retrying = false;
-        supervision->restart_count = 0;
-    }
+    if (supervision && supervision->retrying)
+        ph_super_end_try(supervision);
     hub->snapshot.starts++;
     record_start(hub, child, promoted);
     if (supervision)

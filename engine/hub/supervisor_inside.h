@@ -110,6 +110,8 @@ void ph_super_refuse(struct ph_hub *, struct ph_child *, struct ph_super_call *,
 void ph_super_launch(struct ph_hub *, struct ph_child *);
 /* Launches a child after a delay. Removes it if the node has lost its quorum meanwhile. */
 void ph_super_relaunch(struct ph_hub *, struct ph_child *);
+/* A child that was given up is not `failed` any more, and has all its restarts again. */
+void ph_super_end_try(struct ph_supervision *);
 /* Somebody wants it to run now: what it did before no longer counts against it. */
 void ph_super_count_anew(struct ph_supervision *);
 /* The child is being stopped: tells those who wait for its start why. */

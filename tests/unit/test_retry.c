@@ -230,6 +230,19 @@ static void wait_for_others_does_not_keep_a_failing_child_from_being_given_up(vo
     assert_int_equal(crash_loop(fake, "c", 50), 1);
 }
 
+/* With the default back-off, whose longest waits are too far apart to reach the limit. */
+static void child_whose_try_comes_up_is_given_up_again(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "c", "retry=1m");
+    assert_int_equal(crash_loop(fake, "c", 50), 10);
+    assert_int_equal(fake_advance_next(fake), 60000);
+    fake_up(fake, "c");
+    assert_int_equal(crash_loop(fake, "c", 50), 10);
+    assert_int_equal(fake_advance_next(fake), 120000);
+    assert_int_equal(fake->hub.snapshot.gave_up, 2);
+}
+
 /* Restarts before a stall are still forgotten when the child has run long enough after it. */
 static void restarts_before_a_stall_are_forgotten_in_time(void **state)
 {
@@ -259,6 +272,7 @@ int main(void)
         RETRY_TEST(child_starts_again_if_the_keeper_has_missed_a_renewal),
         RETRY_TEST(stall_does_not_keep_a_failing_child_from_being_given_up),
         RETRY_TEST(wait_for_others_does_not_keep_a_failing_child_from_being_given_up),
+        RETRY_TEST(child_whose_try_comes_up_is_given_up_again),
         RETRY_TEST(restarts_before_a_stall_are_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
