@@ -709,14 +709,6 @@ void ph_super_set_again(struct ph_child *child, bool again)
         atomic_fetch_or_explicit(&child->route, PH_ROUTE_ENDING, memory_order_relaxed);
 }
 
-/* Then its earlier failures count no more, however it ends. */
-static bool has_run_for_long(const struct ph_hub *hub, struct ph_child *child)
-{
-    uint64_t since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
-    return ph_child_state(child) == PH_STATE_RUNNING &&
-           ph_age_ms(since_ms, hub->now_ms) >= ph_child_spec_rcu(child)->max_seconds_ms;
-}
-
 void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call,
                          bool again)
 {
@@ -727,16 +719,12 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
     else if (call->event != PH_SUPER_RESTART) /* or the next instance has the spec that they want */
         ph_super_fail_starts(hub, child);
     ph_super_await(child, call);
-    if (has_run_for_long(hub, child))
-        supervision->failures = supervision->retries = 0;
     ph_super_set_state(hub, child, PH_STATE_STOPPING);
     child->cause = call->cause;
-    if (supervision->retrying)
-        ph_super_count_anew(supervision);
+    ph_super_count_anew(supervision);
     ph_super_set_again(child, again);
     supervision->by_hub_end = hub->stopping && !again;
-    supervision->killed = false;
-    supervision->restarting = supervision->resumes = false;
+    supervision->killed = supervision->resumes = false;
     if (supervision->altering) { /* it has no instance yet: PH_SUPER_ALTERED ends it */
         ph_hooks_release_soon(hub);
         return;

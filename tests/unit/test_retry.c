@@ -243,6 +243,25 @@ static void child_whose_try_comes_up_is_given_up_again(void **state)
     assert_int_equal(fake->hub.snapshot.gave_up, 2);
 }
 
+/* As for a child in `backoff`: what the former instances did does not count against the new one. */
+static void restart_and_replacement_of_a_running_child_count_anew(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "c", "");
+    for (unsigned round = 0; round < 2; round++) {
+        assert_int_equal(crash_loop(fake, "c", 10), 10);
+        fake_up(fake, "c");
+        if (round == 0)
+            fake_restart(fake, "c");
+        else
+            fake_start_with(fake, "c", "tags=new",
+                            (struct ph_start_options){.if_exists = PH_IF_EXISTS_REPLACE});
+        fake_down(fake, "c", PH_EXIT_CODE, 0);
+        fake_up(fake, "c");
+    }
+    assert_int_equal(crash_loop(fake, "c", 50), 10);
+}
+
 /* Restarts before a stall are still forgotten when the child has run long enough after it. */
 static void restarts_before_a_stall_are_forgotten_in_time(void **state)
 {
@@ -273,6 +292,7 @@ int main(void)
         RETRY_TEST(stall_does_not_keep_a_failing_child_from_being_given_up),
         RETRY_TEST(wait_for_others_does_not_keep_a_failing_child_from_being_given_up),
         RETRY_TEST(child_whose_try_comes_up_is_given_up_again),
+        RETRY_TEST(restart_and_replacement_of_a_running_child_count_anew),
         RETRY_TEST(restarts_before_a_stall_are_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
