@@ -100,6 +100,7 @@ add_library(ph_ipc STATIC
   command/top_groups.c
   command/unchanged.c
   command/unwaited.c
+  command/wait_pause.c
   control/control.c
   control/control_access.c
   control/control_client.c

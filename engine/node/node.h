@@ -69,7 +69,8 @@ struct ph_node {
     /* Number of conditions that sessions wait for. They test less often if there are many.
      * Relaxed. */
     atomic_uint waits;
-    atomic_bool had_unwaited; /* a session has made a request with `wait=no` */
+    _Atomic uint64_t waits_booked_ns; /* the clock by which they share the processor */
+    atomic_bool had_unwaited;         /* a session has made a request with `wait=no` */
 };
 
 /* The arguments of ph_hub_create, and what comes before the hub starts a child or meets a node. */

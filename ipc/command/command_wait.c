@@ -17,11 +17,11 @@ enum {
     LOOK_MS = 1000, /* `timeout=0` only looks, but not at a snapshot from before the last request */
 };
 
-static uint64_t pause_of(struct ph_session *session, uint64_t cost_ns)
+static uint64_t pause_of(struct ph_session *session, uint64_t began_ns)
 {
     /* Relaxed: the number only influences the pause. */
     unsigned waits = atomic_load_explicit(&session->node->waits, memory_order_relaxed);
-    return ph_wait_pause_ms(waits, cost_ns);
+    return ph_wait_pause_ms(&session->node->waits_booked_ns, waits, began_ns, ph_now_ns());
 }
 
 static uint64_t earlier(uint64_t a, uint64_t b)
@@ -68,7 +68,7 @@ static int wait_for(struct ph_session *session, struct ph_condition *condition,
             return 0;
         if (ph_now_ms() >= deadline_ms)
             return PH_ETIMEOUT;
-        uint64_t pause_ms = pause_of(session, ph_now_ns() - before_ns);
+        uint64_t pause_ms = pause_of(session, before_ns);
         int rc = until_change(session, condition, pause_ms, deadline_ms);
         if (rc < 0 && rc != PH_ETIMEOUT)
             return rc;
