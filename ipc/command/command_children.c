@@ -269,7 +269,10 @@ static int request_up(struct ph_session *session, const struct ph_args *args, st
     const char *type = how->verb == PH_EVENT_START ? "started" : "restarted";
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_ids asked = {0};
-    int rc = result ? copy_ids(ids, &asked) : 0;
+    int rc = ph_meeting_await_ids(session, args, ids);
+    if (rc < 0)
+        return rc;
+    rc = result ? copy_ids(ids, &asked) : 0;
     struct ph_start_options options = start_options(session, args);
     how->options.rollback = options.rollback;
     if (options.if_exists == PH_IF_EXISTS_FAIL)
@@ -454,8 +457,11 @@ int ph_command_send(struct ph_session *session, const struct ph_args *args)
     const struct ph_word *id = args->words[0];
     struct ph_hub *hub = session->hub;
     int rc = ph_send(hub, id->text, args->text, strlen(args->text));
-    if (ph_meeting_may_find(session, args, rc))
+    if (rc == PH_ENOTFOUND) {
+        if ((rc = ph_meeting_await_name(session, args)) < 0)
+            return rc;
         rc = ph_send(hub, id->text, args->text, strlen(args->text));
+    }
     if (rc < 0)
         return message_error(session, id, rc);
     return ph_session_answer(session, NULL, "sent", PH_VALUES(PH_STR("id", id->text)));
@@ -477,8 +483,11 @@ int ph_command_call(struct ph_session *session, const struct ph_args *args)
     struct ph_hub *hub = session->hub;
     struct ph_op *op;
     int rc = ph_call(hub, id->text, args->text, strlen(args->text), &op);
-    if (ph_meeting_may_find(session, args, rc))
+    if (rc == PH_ENOTFOUND) {
+        if ((rc = ph_meeting_await_name(session, args)) < 0)
+            return rc;
         rc = ph_call(hub, id->text, args->text, strlen(args->text), &op);
+    }
     if (rc < 0)
         return message_error(session, id, rc);
     uint64_t timeout_ms = ph_args_timeout(args, CALL_TIMEOUT_MS);

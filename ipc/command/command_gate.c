@@ -229,8 +229,11 @@ int ph_command_dispatch(struct ph_session *session, const struct ph_args *args)
     options.members = members_of(ph_args_text(args, "to"), &options.nodes);
     const char *payload = ph_args_text(args, "payload");
     int rc = ph_dispatch(hub, event, payload ? payload : "", &options, &op, &error);
-    if (ph_meeting_may_find(session, args, rc))
+    if (rc == PH_ENOTFOUND) {
+        if ((rc = ph_meeting_await_name(session, args)) < 0)
+            return rc;
         rc = ph_dispatch(hub, event, payload ? payload : "", &options, &op, &error);
+    }
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, &error);
     rc = ph_session_wait(session, op, GATE_TIMEOUT_MS);

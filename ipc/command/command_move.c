@@ -58,8 +58,9 @@ int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
     struct ph_ids ids = {0};
     struct ph_op *op = NULL;
     struct ph_error error = {0};
-    ph_meeting_await_node(session, args, node->text);
-    int rc = ph_session_targets(session, args, args->word_count - 2, &hub, &ids);
+    int rc = ph_meeting_await_node(session, args, node->text);
+    if (rc == 0)
+        rc = ph_session_targets(session, args, args->word_count - 2, &hub, &ids);
     if (rc < 0)
         return rc;
     if (ph_hub_directory(hub))
@@ -117,9 +118,11 @@ int ph_command_drain(struct ph_session *session, const struct ph_args *args)
         return ph_session_error(session, node, PH_EREFUSED,
                                 "nowhere to go: this node has no links to others");
     ph_args_number(args, "deadline", &deadline_ms);
-    ph_meeting_await_node(session, args, node->text);
-    int rc = deadline_ms == UINT64_MAX ? ph_drain(hub, node->text, true, &op, &error)
-                                       : ph_drain_within(hub, node->text, deadline_ms, &op, &error);
+    int rc = ph_meeting_await_node(session, args, node->text);
+    if (rc < 0)
+        return rc;
+    rc = deadline_ms == UINT64_MAX ? ph_drain(hub, node->text, true, &op, &error)
+                                   : ph_drain_within(hub, node->text, deadline_ms, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, node, rc, &error);
     uint64_t waited_ms =
@@ -142,8 +145,10 @@ int ph_command_undrain(struct ph_session *session, const struct ph_args *args)
         return no_node(session, node);
     if (!ph_hub_directory(hub))
         return ph_session_under_way(session, "undrained", false);
-    ph_meeting_await_node(session, args, node->text);
-    int rc = ph_drain(hub, node->text, false, &op, &error);
+    int rc = ph_meeting_await_node(session, args, node->text);
+    if (rc < 0)
+        return rc;
+    rc = ph_drain(hub, node->text, false, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, node, rc, &error);
     return ph_session_report(session, op, "undrained", false, ph_args_timeout(args, UINT64_MAX));

@@ -10,22 +10,27 @@
 #include "ipc/command/command_run.h"
 #include "ipc/language/target_word.h"
 
-enum { FIND_MS = 5000 };
+enum { NAME_WAIT_MS = 5000 };
 
-/* Returns 0 or an error of ph_session_await_change. */
+static bool is_to_meet(struct ph_session *session, uint64_t *version)
+{
+    return !session->place.configuration && ph_host_is_to_meet(ph_host_of(session->hub), version);
+}
+
 static int await_meeting(struct ph_session *session, uint64_t timeout_ms)
 {
     uint64_t version, deadline_ms = ph_deadline(ph_now_ms(), timeout_ms);
-    while (!session->place.configuration &&
-           ph_host_is_to_meet(ph_host_of(session->hub), &version)) {
+    int rc = 0;
+    while (rc == 0 && is_to_meet(session, &version)) {
         uint64_t now_ms = ph_now_ms();
-        int rc = now_ms < deadline_ms
-                     ? ph_session_await_change(session, version, deadline_ms - now_ms)
-                     : PH_ETIMEOUT;
-        if (rc < 0)
-            return rc;
+        rc = now_ms < deadline_ms ? ph_session_await_change(session, version, deadline_ms - now_ms)
+                                  : PH_ETIMEOUT;
     }
-    return 0;
+    if (rc == PH_ETIMEOUT)
+        return ph_session_error(session, NULL, rc,
+                                "nothing was done: this node has not met the others yet, and does "
+                                "not know their children; `nodes` shows how far it is");
+    return rc < 0 ? ph_session_end_wait(session, rc) : 0;
 }
 
 /* Does the target depend on which children exist? */
@@ -44,25 +49,41 @@ static bool selects(const struct ph_args *args, size_t count)
 
 int ph_meeting_await_target(struct ph_session *session, const struct ph_args *args, size_t count)
 {
-    int rc = selects(args, count) ? await_meeting(session, ph_args_timeout(args, UINT64_MAX)) : 0;
-    if (rc == PH_ETIMEOUT)
-        return ph_session_error(session, NULL, rc,
-                                "nothing was done: this node has not met the others yet, and does "
-                                "not know their children; `nodes` shows how far it is");
-    return rc < 0 ? ph_session_end_wait(session, rc) : 0;
+    uint64_t version;
+    if (!is_to_meet(session, &version) || !selects(args, count))
+        return 0;
+    if (ph_args_waits(args))
+        return await_meeting(session, ph_args_timeout(args, UINT64_MAX));
+    ph_session_warn(session, NULL,
+                    "this node has not met the others yet, and selects only the children that it "
+                    "knows: leave out wait=no to select all");
+    return 0;
 }
 
-void ph_meeting_await_node(struct ph_session *session, const struct ph_args *args, const char *node)
+int ph_meeting_await_ids(struct ph_session *session, const struct ph_args *args,
+                         const struct ph_ids *ids)
+{
+    uint64_t version;
+    size_t cursor = 0;
+    struct ph_child_info info;
+    if (!is_to_meet(session, &version) || !ph_args_waits(args))
+        return 0;
+    for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));)
+        if (ph_lookup(session->hub, id, &info) == PH_ENOTFOUND)
+            return await_meeting(session, ph_args_timeout(args, UINT64_MAX));
+    return 0;
+}
+
+int ph_meeting_await_name(struct ph_session *session, const struct ph_args *args)
+{
+    return await_meeting(session, ph_args_timeout(args, NAME_WAIT_MS));
+}
+
+int ph_meeting_await_node(struct ph_session *session, const struct ph_args *args, const char *node)
 {
     ph_rcu_enter();
     const struct ph_members *members = ph_members_rcu(session->hub);
     bool unknown = members && ph_members_find(members, node, strlen(node)) == PH_NO_MEMBER;
     ph_rcu_exit();
-    if (unknown)
-        (void)await_meeting(session, ph_args_timeout(args, FIND_MS));
-}
-
-bool ph_meeting_may_find(struct ph_session *session, const struct ph_args *args, int code)
-{
-    return code == PH_ENOTFOUND && await_meeting(session, ph_args_timeout(args, FIND_MS)) == 0;
+    return unknown ? ph_meeting_await_name(session, args) : 0;
 }

@@ -35,6 +35,9 @@ expect 2 on a 'call c get'
 guest 'migrate c to a'
 guest 'undrain a'
 guest 'dispatch news to=a'
+expect_code 0 on a 'stop c'
+guest 'start c'
+expect 1 on a 'wait settled' 'count c*'
 
 # After `leave` and `join` it is the same.
 node b "${linked[@]}" --join "$seed"
@@ -42,7 +45,10 @@ expect_code 0 on b 'wait count(c) = 1' leave
 kill -STOP "$a"
 expect_code 5 on b "join $seed" 'stop c* timeout=50ms'
 has 'nothing was done: this node has not met the others' "$DIR/err"
-expect_code 3 on b 'call c get timeout=50ms'
+expect_code 5 on b 'call c get timeout=50ms'
+expect_code 5 on b 'migrate c to nobody timeout=50ms'
+expect_code 0 on b 'stop x* wait=no'
+has 'selects only the children that it knows' "$DIR/err"
 kill -CONT "$a"
 expect_code 0 on b 'stop c*'
 expect 0 on a 'wait settled' 'count all'
