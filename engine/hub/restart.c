@@ -210,8 +210,10 @@ void ph_restart_follow_edit(struct ph_hub *hub, struct ph_child *child,
         retry_later(hub, child);
     } else if (!failed && shorter && ph_super_restarts(child) && supervision->failures > 1) {
         uint64_t delay = restart_delay(hub, supervision, supervision->failures - 1);
-        if (hub->now_ms + delay < supervision->deadline.timer.deadline_ms)
-            ph_super_set_deadline(hub, child, delay);
+        if (hub->now_ms + delay >= supervision->deadline.timer.deadline_ms)
+            return;
+        supervision->due_ms = hub->now_ms + delay;
+        ph_super_set_deadline(hub, child, delay);
     }
 }
 

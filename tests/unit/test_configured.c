@@ -128,6 +128,21 @@ static void new_delays_reach_a_child_that_waits(void **state)
     assert_int_equal(fake_count_calls(fake, FAKE_START, "often"), 1);
 }
 
+/* The stall is measured from the new time of the restart, so the first two restarts still count. */
+static void stall_after_a_shorter_delay_is_left_out_of_the_window(void **state)
+{
+    struct fake_hub *fake = *state;
+    apply(fake, "c", "max_restarts=2 backoff=1h backoff_max=1h", NULL, false);
+    fake_down(fake, "c", PH_EXIT_CODE, 1);
+    fake_up(fake, "c");
+    fake_down(fake, "c", PH_EXIT_CODE, 1);
+    apply(fake, "c", "max_restarts=2 backoff=1s backoff_max=1s", NULL, false);
+    fake->now_ms += 300000;
+    fake_work(fake);
+    fake_down(fake, "c", PH_EXIT_CODE, 1);
+    assert_int_equal(fake_state(fake, "c"), PH_STATE_FAILED);
+}
+
 /* They wait for the restart rate, and a job that was given up gains a schedule. */
 static void edits_keep_to_the_restart_rate(void **state)
 {
@@ -159,6 +174,8 @@ int main(void)
                                         fake_tear_down),
         cmocka_unit_test_setup_teardown(new_delays_reach_a_child_that_waits, fake_set_up,
                                         fake_tear_down),
+        cmocka_unit_test_setup_teardown(stall_after_a_shorter_delay_is_left_out_of_the_window,
+                                        fake_set_up, fake_tear_down),
         cmocka_unit_test_setup_teardown(edits_keep_to_the_restart_rate, fake_set_up,
                                         fake_tear_down),
     };
