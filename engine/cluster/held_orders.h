@@ -1,7 +1,8 @@
 /*
- * Requests that wait until this node has met the others: `hub set`, `drain`, `undrain`, `leave` and
- * the orders of `migrations`. On a view of one they would be refused or do nothing, and `hub set`
- * would be checked against this node's options instead of the hub's.
+ * Requests that wait until this node has met the others: `hub set`, `drain`, `undrain`, `leave`,
+ * `quorum reset` and the orders of `migrations`. On a view of one they would be refused or do
+ * nothing, `hub set` would be checked against this node's options instead of the hub's, and a reset
+ * would count this node alone.
  *
  * Unlike jobs (meet.c) they also wait after the `join` of a node that is alone, and never longer
  * than the time-out of the meeting: `hub set` may be the cure for a node that is kept out.

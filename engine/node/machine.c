@@ -310,10 +310,9 @@ static void on_tick(struct ph_hub *hub, struct ph_event *event)
 
 /* Of the requests that may have to wait: see held_orders.h. */
 static void (*const order_handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *) = {
-    [PH_EVENT_DRAIN] = ph_cluster_on_drain,
-    [PH_EVENT_LEAVE] = ph_cluster_on_leave,
-    [PH_EVENT_MOVES] = ph_cluster_on_moves,
-    [PH_EVENT_OPTIONS] = ph_options_on_set,
+    [PH_EVENT_DRAIN] = ph_cluster_on_drain,   [PH_EVENT_LEAVE] = ph_cluster_on_leave,
+    [PH_EVENT_MOVES] = ph_cluster_on_moves,   [PH_EVENT_OPTIONS] = ph_options_on_set,
+    [PH_EVENT_QUORUM] = ph_cluster_on_quorum,
 };
 
 static void on_order(struct ph_hub *hub, struct ph_event *event)
@@ -429,7 +428,7 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_RETRY_MOVE] = ph_hub_on_target,
     [PH_EVENT_FORGET] = ph_hub_on_target,
     [PH_EVENT_MOVES] = on_order,
-    [PH_EVENT_QUORUM] = ph_cluster_on_quorum,
+    [PH_EVENT_QUORUM] = on_order,
     [PH_EVENT_SEND] = ph_cluster_on_send,
     [PH_EVENT_ANSWER] = ph_cluster_on_answer,
     [PH_EVENT_CONFLICT] = ph_cluster_on_conflict,

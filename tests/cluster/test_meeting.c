@@ -102,6 +102,20 @@ static void configuration_undoes_nothing(void **state)
     assert_int_equal(fake_count_records(fc_hub(c, 2), "config_differs"), 2);
 }
 
+/* At once it would count this node alone, and give it a quorum beside the others. */
+static void quorum_reset_counts_the_nodes_that_are_met(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *op;
+    fc_begin(c, 2, "");
+    fake_submit(fc_hub(c, 2), fake_event(fc_hub(c, 2), PH_EVENT_QUORUM, &op));
+    fc_run(c, 100);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    assert_string_equal(fake_last(fc_hub(c, 2), "quorum_reset", NULL)->text,
+                        "counted from 3 nodes");
+}
+
 /* When none of those that it was told of is there, it begins after a while. */
 static void node_that_meets_nobody_begins(void **state)
 {
@@ -454,6 +468,7 @@ int main(void)
         MEETING_TEST(orders_of_a_new_node_wait),
         MEETING_TEST(leave_right_after_a_join_leaves),
         MEETING_TEST(join_takes_back_a_leave_that_waits),
+        MEETING_TEST(quorum_reset_counts_the_nodes_that_are_met),
         MEETING_TEST(orders_wait_for_the_time_out_at_most),
         MEETING_TEST(orders_go_on_while_a_node_is_kept_out),
         MEETING_TEST(held_order_fails_when_its_hub_ends),
