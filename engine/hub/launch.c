@@ -443,6 +443,7 @@ void ph_super_count_anew(struct ph_supervision *supervision)
     supervision->failures = supervision->retries = 0;
     supervision->restart_count = 0;
     supervision->restarting = supervision->retrying = false;
+    supervision->planned = false;
 }
 
 bool ph_super_waits(const struct ph_child *child)
@@ -598,15 +599,16 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
-/* The time by which a restart is late, as after a stall or a wait for other children, is left out
- * of `max_seconds`. Otherwise the first, quick restarts would be forgotten, the later ones are too
- * far apart to reach the limit, and the child would never be given up. */
+/* The time by which a restart is late, as after a stall, a wait for other children or a failed
+ * move, is left out of `max_seconds`. Otherwise the first, quick restarts would be forgotten, the
+ * later ones are too far apart to reach the limit, and the child would never be given up. */
 static void allow_for_delay(const struct ph_hub *hub, struct ph_supervision *supervision)
 {
-    uint64_t late_ms = ph_age_ms(supervision->due_ms, hub->now_ms);
+    uint64_t late_ms = ph_age_ms(supervision->restart_ms, hub->now_ms);
     for (uint32_t i = 0; i < supervision->restart_count; i++)
         supervision->restarts[i] += late_ms;
-    supervision->due_ms = 0;
+    supervision->restart_ms = hub->now_ms;
+    supervision->planned = false;
 }
 
 /* The place comes last, so that a child is only handed on when it could start. */
@@ -625,7 +627,7 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
             ph_child_order(child, (struct ph_order){.type = PH_ORDER_UPDATE});
         return;
     }
-    if (child->supervision && child->supervision->due_ms)
+    if (child->supervision && child->supervision->planned)
         allow_for_delay(hub, child->supervision);
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);

@@ -56,6 +56,12 @@ static void note_restart(const struct ph_hub *hub, struct ph_supervision *superv
     supervision->restarts[supervision->restart_count++] = hub->now_ms;
 }
 
+static void plan_restart(struct ph_supervision *supervision, uint64_t at_ms)
+{
+    supervision->restart_ms = at_ms;
+    supervision->planned = true;
+}
+
 /* The delay is D, 2D, 4D, … up to `backoff_max`. Each one is extended by up to a half at random, so
  * that many children that failed together do not start together. It is never shorter than the
  * previous one. */
@@ -126,6 +132,7 @@ static void retry_later(struct ph_hub *hub, struct ph_child *child)
 static void wait_to_be_moved(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_record_of(child)->restarting = false;
+    plan_restart(child->supervision, hub->now_ms); /* in case no other node takes it */
     ph_super_set_state(hub, child, PH_STATE_BACKOFF);
     ph_super_set_deadline(hub, child, HAND_ON_MS);
 }
@@ -170,7 +177,7 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
     uint64_t delay = restart_delay(hub, supervision, supervision->failures);
     supervision->failures++;
     supervision->restarting = true;
-    supervision->due_ms = hub->now_ms + delay;
+    plan_restart(supervision, hub->now_ms + delay);
     note_restart(hub, supervision);
     if (delay == 0) {
         child->cause = cause;
@@ -212,7 +219,7 @@ void ph_restart_follow_edit(struct ph_hub *hub, struct ph_child *child,
         uint64_t delay = restart_delay(hub, supervision, supervision->failures - 1);
         if (hub->now_ms + delay >= supervision->deadline.timer.deadline_ms)
             return;
-        supervision->due_ms = hub->now_ms + delay;
+        plan_restart(supervision, hub->now_ms + delay);
         ph_super_set_deadline(hub, child, delay);
     }
 }
@@ -378,6 +385,9 @@ void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_ex
     ph_super_publish_exit(hub, child, exit);
     if (life_ms >= spec->max_seconds_ms)
         supervision->failures = supervision->retries = 0;
+    /* `life_ms` lacks the time of the start, and what came before a promotion or a failed move. */
+    if (ph_age_ms(supervision->restart_ms, hub->now_ms) >= spec->max_seconds_ms)
+        supervision->failures = 0;
     if (supervision->retrying)
         fail_again(hub, child, seq);
     else if (stranded || supervision->restart_count >= spec->max_restarts)

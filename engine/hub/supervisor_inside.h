@@ -57,6 +57,7 @@ struct ph_supervision {
     bool unready;         /* moving: it was still starting … */
     bool came_up : 1;     /* … and its instance has reported since that it runs */
     bool was_failed : 1;  /* moving: it had been given up */
+    bool planned : 1;     /* the restart of `restart_ms` is yet to come */
     bool stop_waits;      /* moving: what waits for it now wants its end */
     bool standby;         /* starting: as a standby instance */
     bool promoted;        /* starting, stopping: the instance has run as a replica */
@@ -64,7 +65,7 @@ struct ph_supervision {
     uint8_t stalls;       /* of the node, that its end was given more time for */
     uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
     uint64_t launched_ms; /* when the last instance was started, if the record existed then */
-    uint64_t due_ms;      /* time for which the next restart is planned; 0: none is */
+    uint64_t restart_ms;  /* time of the last restart, or of the one that is planned */
     uint64_t turn_ms;     /* backoff: its turn in the restart queue; 0: it waits for none */
     union {
         uint64_t running_since_ms; /* moving: for an instance that goes on */

@@ -188,6 +188,70 @@ static void begin_slow_start_on_n2(struct fake_cluster *c)
     fc_run_until_at(c, "p", 1);
 }
 
+/* "p" crashes on n1 so many times, and is in its back-off or was given up. */
+static void crash_on_n1(struct fake_cluster *c, unsigned times)
+{
+    for (unsigned i = 0; i < times; i++) {
+        for (unsigned ms = 0; fake_state(fc_hub(c, 0), "p") != PH_STATE_RUNNING; ms += 10) {
+            assert_true(ms < RETRY_MS);
+            fc_run(c, 10);
+        }
+        fc_crash(c, 0, "p");
+        fc_run(c, 1);
+    }
+}
+
+static struct fake_cluster *create_on_n1(const char *spec)
+{
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=1m");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", spec), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 1000), 0);
+    return c;
+}
+
+/* Otherwise each node that cannot start it would use up one of its restarts at once. */
+static void failed_move_does_not_shorten_the_back_off(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_on_n1("backoff=5s backoff_max=5s");
+    crash_on_n1(c, 2);
+    size_t starts = c->nodes[0]->starts, elsewhere = c->nodes[1]->starts;
+    c->nodes[1]->fails = "p";
+    (void)fc_pin(c, 0, "p", "n2");
+    fc_run(c, 4900);
+    assert_true(c->nodes[1]->starts > elsewhere);
+    assert_int_equal(c->nodes[0]->starts, starts);
+    fc_run(c, 200);
+    assert_int_equal(c->nodes[0]->starts, starts + 1);
+    fc_destroy(c);
+}
+
+/* n1 hands "p" on, whose start on n2 fails after that time. */
+static struct fake_cluster *hand_on_in_vain(uint64_t ms)
+{
+    struct fake_cluster *c = create_on_n1("retry=1h");
+    c->nodes[1]->slow = true;
+    crash_on_n1(c, 11);
+    fc_run_until_at(c, "p", 1);
+    fc_run(c, ms);
+    c->nodes[0]->slow = true;
+    fake_down(fc_hub(c, 1), "p", PH_EXIT_CODE, 1);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_STARTING);
+    return c;
+}
+
+/* Its first restarts must not be forgotten while it is away. */
+static void child_is_given_up_after_a_slow_start_elsewhere(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = hand_on_in_vain(40000);
+    fake_down(fc_hub(c, 0), "p", PH_EXIT_CODE, 1);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    fc_destroy(c);
+}
+
 /* The row of a start that has failed may outlast its answer, and is no rival. */
 static void late_row_of_a_failed_start_keeps_the_pace_of_retries(void **state)
 {
@@ -363,6 +427,8 @@ int main(void)
         cmocka_unit_test(child_returns_after_a_lack_of_processes),
         cmocka_unit_test(child_that_no_node_takes_in_a_try_is_given_up_again),
         cmocka_unit_test(starts_that_fail_elsewhere_keep_the_pace_of_retries),
+        cmocka_unit_test(failed_move_does_not_shorten_the_back_off),
+        cmocka_unit_test(child_is_given_up_after_a_slow_start_elsewhere),
         cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
         cmocka_unit_test(try_that_is_handed_on_in_vain_stays_failed),
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),

@@ -262,6 +262,18 @@ static void restart_and_replacement_of_a_running_child_count_anew(void **state)
     assert_int_equal(crash_loop(fake, "c", 50), 10);
 }
 
+/* The time without an end counts from the restart, also if the child was not up for all of it. */
+static void long_start_resets_the_back_off(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "c", "");
+    crash_loop(fake, "c", 8);
+    fake_advance(fake, 30000);
+    fake_up(fake, "c");
+    fake_advance(fake, 30000);
+    assert_int_equal(crash_loop(fake, "c", 50), 10);
+}
+
 /* Restarts before a stall are still forgotten when the child has run long enough after it. */
 static void restarts_before_a_stall_are_forgotten_in_time(void **state)
 {
@@ -293,6 +305,7 @@ int main(void)
         RETRY_TEST(wait_for_others_does_not_keep_a_failing_child_from_being_given_up),
         RETRY_TEST(child_whose_try_comes_up_is_given_up_again),
         RETRY_TEST(restart_and_replacement_of_a_running_child_count_anew),
+        RETRY_TEST(long_start_resets_the_back_off),
         RETRY_TEST(restarts_before_a_stall_are_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
