@@ -320,9 +320,13 @@ bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit 
 {
     struct ph_entry *entry = ph_child_entry(child);
     struct ph_text why = PH_TEXT_INIT;
-    if (!entry || hub->stopping || !ph_entry_spec_rcu(entry) || ph_cluster_child_arrives(child) ||
-        !(exit->how == PH_EXIT_EXEC || found_nothing(hub, entry, exit, generation_ms)))
+    if (!entry || hub->stopping || !ph_entry_spec_rcu(entry) || ph_cluster_child_arrives(child))
         return false;
+    if (exit->how != PH_EXIT_EXEC && !found_nothing(hub, entry, exit, generation_ms)) {
+        if (ph_entry_rare(entry)->fit) /* its back-off is no wait for another node */
+            ph_entry_rare(entry)->fit->waits = false;
+        return false;
+    }
     bool tried = ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->waits;
     ph_exit_describe(exit, &why);
     ph_fit_refuse(hub, entry, ph_text_str(&why));
@@ -345,10 +349,11 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
     struct ph_fit *fit = fit_of(hub, entry);
     fit->until_ms = hub->now_ms + GIVEN_UP_MS;
     fit->gave_up = true;
-    fit->by_all = fit->starved = false;
+    fit->starved = false;
     say(hub, entry, why);
     arm(hub, fit, GIVEN_UP_MS);
-    return wait_for_next(hub, child, why);
+    fit->by_all = !wait_for_next(hub, child, why);
+    return !fit->by_all;
 }
 
 void ph_fit_runs(struct ph_hub *hub, struct ph_entry *entry)

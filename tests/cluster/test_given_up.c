@@ -188,6 +188,19 @@ static void begin_slow_start_on_n2(struct fake_cluster *c)
     fc_run_until_at(c, "p", 1);
 }
 
+/* n1 has failed it last, so no other node has seen that all have. */
+static void last_node_to_give_up_takes_the_child_after_its_recovery(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_failing("max_restarts=0 retry=1h");
+    c->nodes[0]->fails = c->nodes[1]->fails = NULL;
+    fc_link(c, 0, 1);
+    fc_run(c, 2 * RETRY_MS);
+    assert_int_equal(fc_where(c, "p"), 1);
+    assert_int_equal(drain_its_node(c), 0);
+    fc_destroy(c);
+}
+
 /* "p" crashes on n1 so many times, and is in its back-off or was given up. */
 static void crash_on_n1(struct fake_cluster *c, unsigned times)
 {
@@ -249,6 +262,21 @@ static void child_is_given_up_after_a_slow_start_elsewhere(void **state)
     fake_down(fc_hub(c, 0), "p", PH_EXIT_CODE, 1);
     fc_run(c, 100);
     fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    fc_destroy(c);
+}
+
+/* Its start takes so long that some restarts are forgotten. It no longer waits for another node, so
+ * nothing ends its back-off early. */
+static void back_off_holds_after_a_hand_on_has_failed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = hand_on_in_vain(100);
+    fc_run(c, 45000);
+    c->nodes[1]->fails = "p";
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 20000), 0);
+    fake_down(fc_hub(c, 0), "p", PH_EXIT_CODE, 1);
+    fc_run(c, 1000);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_BACKOFF);
     fc_destroy(c);
 }
 
@@ -427,8 +455,10 @@ int main(void)
         cmocka_unit_test(child_returns_after_a_lack_of_processes),
         cmocka_unit_test(child_that_no_node_takes_in_a_try_is_given_up_again),
         cmocka_unit_test(starts_that_fail_elsewhere_keep_the_pace_of_retries),
+        cmocka_unit_test(last_node_to_give_up_takes_the_child_after_its_recovery),
         cmocka_unit_test(failed_move_does_not_shorten_the_back_off),
         cmocka_unit_test(child_is_given_up_after_a_slow_start_elsewhere),
+        cmocka_unit_test(back_off_holds_after_a_hand_on_has_failed),
         cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
         cmocka_unit_test(try_that_is_handed_on_in_vain_stays_failed),
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
