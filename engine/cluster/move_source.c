@@ -605,6 +605,7 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     struct ph_text state = PH_TEXT_INIT;
     struct ph_super_call call = {.event = PH_SUPER_RETURN, .saved = &state};
     call.stays_failed = ph_super_was_failed(child) && ph_fit_may_stay_failed(entry);
+    call.may_wait = !move->state.text.length;
     failed(hub, move, why);
     if (!move->state.text.length)
         entry->goes_on |= !move->idle;

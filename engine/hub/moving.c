@@ -235,7 +235,8 @@ void ph_moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_supe
         return;
     }
     supervision->resumes = !supervision->restarting && !supervision->next_ms;
-    if (supervision->planned && supervision->restart_ms > hub->now_ms && !hub->fenced) {
+    if (call->may_wait && supervision->planned && supervision->restart_ms > hub->now_ms &&
+        !hub->fenced) {
         ph_super_set_state(hub, child, PH_STATE_BACKOFF); /* for the rest of its delay */
         ph_super_set_deadline(hub, child, supervision->restart_ms - hub->now_ms);
         return;

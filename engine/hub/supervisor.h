@@ -62,10 +62,13 @@ struct ph_super_call {
     struct ph_block_hashes *hashes; /* DOWN of a move: its hashes, or none; the same */
     uint64_t cause;                 /* seq of the event behind it */
     union {
-        uint64_t more_ms;   /* ASKS_TIME: from now on */
-        uint64_t copy_from; /* MOVE: copy a state of this size or more while it runs; 0: never */
-        bool unwanted;      /* PH_SUPER_MOVED: it was stopped on its way */
-        bool stays_failed;  /* PH_SUPER_RETURN: no instance begins; its state is in `saved` */
+        uint64_t more_ms;      /* ASKS_TIME: from now on */
+        uint64_t copy_from;    /* MOVE: copy a state of this size or more while it runs; 0: never */
+        bool unwanted;         /* PH_SUPER_MOVED: it was stopped on its way */
+        struct {               /* PH_SUPER_RETURN: */
+            bool stays_failed; /* no instance begins; its state is in `saved` */
+            bool may_wait; /* no state was loaded for the next instance, so a back-off may go on */
+        };
     };
     struct ph_text *room; /* MOVE: memory of an earlier copy; moved */
 };

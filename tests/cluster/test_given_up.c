@@ -239,6 +239,25 @@ static void failed_move_does_not_shorten_the_back_off(void **state)
     fc_destroy(c);
 }
 
+/* A state that has come back is loaded at once, so a later move finds it in the instance. */
+static void state_outlasts_two_moves_in_a_back_off(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_on_n1("backoff=5s backoff_max=5s");
+    struct ph_text kept = PH_TEXT_INIT;
+    crash_on_n1(c, 2);
+    ph_text_put(&kept, "kept");
+    ph_super_keep_state(fake_child(fc_hub(c, 0), "p"), &kept);
+    c->nodes[1]->fails = "p";
+    (void)fc_pin(c, 0, "p", "n2");
+    fc_run(c, 500);
+    c->nodes[1]->fails = NULL;
+    fc_run(c, 3000);
+    assert_int_equal(fc_where(c, "p"), 1);
+    assert_non_null(strstr(fc_state(c, "p"), "kept"));
+    fc_destroy(c);
+}
+
 /* n1 hands "p" on, whose start on n2 fails after that time. */
 static struct fake_cluster *hand_on_in_vain(uint64_t ms)
 {
@@ -457,6 +476,7 @@ int main(void)
         cmocka_unit_test(starts_that_fail_elsewhere_keep_the_pace_of_retries),
         cmocka_unit_test(last_node_to_give_up_takes_the_child_after_its_recovery),
         cmocka_unit_test(failed_move_does_not_shorten_the_back_off),
+        cmocka_unit_test(state_outlasts_two_moves_in_a_back_off),
         cmocka_unit_test(child_is_given_up_after_a_slow_start_elsewhere),
         cmocka_unit_test(back_off_holds_after_a_hand_on_has_failed),
         cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
