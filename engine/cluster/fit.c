@@ -341,6 +341,19 @@ bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit 
     return waits;
 }
 
+/* Not if a node that its rules allow has not tried it, such as a drained one, or if none has. */
+static bool have_all_others_failed(const struct ph_cluster *cluster, const struct ph_entry *entry)
+{
+    bool any = false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member_info *info = &cluster->members[slot]->info;
+        if (info->in_view && ph_member_may_run(info, ph_entry_spec_rcu(entry), entry))
+            return false;
+        any |= info->in_view && ph_entry_unfit_rcu(entry, slot);
+    }
+    return any;
+}
+
 bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
     struct ph_entry *entry = ph_child_entry(child);
@@ -349,11 +362,11 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
     struct ph_fit *fit = fit_of(hub, entry);
     fit->until_ms = hub->now_ms + GIVEN_UP_MS;
     fit->gave_up = true;
+    fit->by_all = have_all_others_failed(hub->cluster, entry);
     fit->starved = false;
     say(hub, entry, why);
     arm(hub, fit, GIVEN_UP_MS);
-    fit->by_all = !wait_for_next(hub, child, why);
-    return !fit->by_all;
+    return wait_for_next(hub, child, why);
 }
 
 void ph_fit_runs(struct ph_hub *hub, struct ph_entry *entry)

@@ -188,16 +188,16 @@ static void begin_slow_start_on_n2(struct fake_cluster *c)
     fc_run_until_at(c, "p", 1);
 }
 
-/* n1 has failed it last, so no other node has seen that all have. */
-static void last_node_to_give_up_takes_the_child_after_its_recovery(void **state)
+/* n1 has given it up alone, and it would probably crash there again. */
+static void only_node_to_give_up_stays_left_out(void **state)
 {
     (void)state;
     struct fake_cluster *c = create_failing("max_restarts=0 retry=1h");
     c->nodes[0]->fails = c->nodes[1]->fails = NULL;
     fc_link(c, 0, 1);
-    fc_run(c, 2 * RETRY_MS);
+    fc_run(c, 2 * (uint64_t)RETRY_MS);
     assert_int_equal(fc_where(c, "p"), 1);
-    assert_int_equal(drain_its_node(c), 0);
+    assert_true(drain_its_node(c) < 0);
     fc_destroy(c);
 }
 
@@ -220,6 +220,23 @@ static struct fake_cluster *create_on_n1(const char *spec)
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", spec), 1000), 0);
     assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 1000), 0);
     return c;
+}
+
+/* n1 has failed it last, so it never sees it `failed` on another node. */
+static void last_node_to_give_up_takes_the_child_after_its_recovery(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_on_n1("max_restarts=0 retry=1h");
+    c->nodes[1]->fails = "p";
+    (void)fc_pin(c, 0, "p", "n2");
+    fc_run(c, 500);
+    crash_on_n1(c, 1);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    c->nodes[1]->fails = NULL;
+    fc_run(c, 2 * (uint64_t)RETRY_MS);
+    assert_int_equal(fc_where(c, "p"), 1);
+    assert_int_equal(drain_its_node(c), 0);
+    fc_destroy(c);
 }
 
 /* Otherwise each node that cannot start it would use up one of its restarts at once. */
@@ -474,6 +491,7 @@ int main(void)
         cmocka_unit_test(child_returns_after_a_lack_of_processes),
         cmocka_unit_test(child_that_no_node_takes_in_a_try_is_given_up_again),
         cmocka_unit_test(starts_that_fail_elsewhere_keep_the_pace_of_retries),
+        cmocka_unit_test(only_node_to_give_up_stays_left_out),
         cmocka_unit_test(last_node_to_give_up_takes_the_child_after_its_recovery),
         cmocka_unit_test(failed_move_does_not_shorten_the_back_off),
         cmocka_unit_test(state_outlasts_two_moves_in_a_back_off),
