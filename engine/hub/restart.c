@@ -385,8 +385,9 @@ void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_ex
     ph_super_publish_exit(hub, child, exit);
     if (life_ms >= spec->max_seconds_ms)
         supervision->failures = supervision->retries = 0;
-    /* `life_ms` lacks the time of the start, and what came before a promotion or a failed move. */
-    if (ph_age_ms(supervision->restart_ms, hub->now_ms) >= spec->max_seconds_ms)
+    /* `life_ms` lacks the time of the start, and what came before a promotion or a failed move. But
+     * an instance that has never come up was not stable, however long it has tried. */
+    if (life_ms && ph_age_ms(supervision->restart_ms, hub->now_ms) >= spec->max_seconds_ms)
         supervision->failures = 0;
     if (supervision->retrying)
         fail_again(hub, child, seq);

@@ -274,6 +274,17 @@ static void long_start_resets_the_back_off(void **state)
     assert_int_equal(crash_loop(fake, "c", 50), 10);
 }
 
+/* With a short `max_seconds` it would be restarted without any delay. */
+static void start_that_fails_slowly_keeps_the_back_off(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "c", "max_seconds=1ms");
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    fake_advance(fake, 5);
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    assert_state(fake, "c", PH_STATE_BACKOFF);
+}
+
 /* Restarts before a stall are still forgotten when the child has run long enough after it. */
 static void restarts_before_a_stall_are_forgotten_in_time(void **state)
 {
@@ -306,6 +317,7 @@ int main(void)
         RETRY_TEST(child_whose_try_comes_up_is_given_up_again),
         RETRY_TEST(restart_and_replacement_of_a_running_child_count_anew),
         RETRY_TEST(long_start_resets_the_back_off),
+        RETRY_TEST(start_that_fails_slowly_keeps_the_back_off),
         RETRY_TEST(restarts_before_a_stall_are_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
