@@ -80,12 +80,12 @@ add_library(ph_ipc STATIC
   command/log_marks.c
   command/log_reader.c
   command/log_trail.c
+  command/meeting.c
   command/new_ids.c
   command/node_list.c
   command/path_word.c
   command/pick.c
   command/plan.c
-  command/meeting.c
   command/move_wait.c
   command/rewind.c
   command/run.c

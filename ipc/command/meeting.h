@@ -4,8 +4,8 @@
  * none of the hub's. So it waits here first.
  *
  * For the thread of a session. Each function waits for `timeout=` at most, and prints its error.
- * The lines of a configuration never wait: they would hold up the
- * start of the node, and each hub that comes later in the file.
+ * The lines of a configuration never wait: they would hold up the start of the node, and each hub
+ * that comes later in the file.
  */
 #ifndef PH_IPC_COMMAND_MEETING_H
 #define PH_IPC_COMMAND_MEETING_H
