@@ -58,7 +58,9 @@ int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
     struct ph_ids ids = {0};
     struct ph_op *op = NULL;
     struct ph_error error = {0};
-    int rc = ph_meeting_await_node(session, args, node->text);
+    int rc = ph_session_hub(session, &hub);
+    if (rc == 0)
+        rc = ph_meeting_await_node(session, args, node->text);
     if (rc == 0)
         rc = ph_session_targets(session, args, args->word_count - 2, &hub, &ids);
     if (rc < 0)

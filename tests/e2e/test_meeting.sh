@@ -52,3 +52,9 @@ has 'selects only the children that it knows' "$DIR/err"
 kill -CONT "$a"
 expect_code 0 on b 'stop c*'
 expect 0 on a 'wait settled' 'count all'
+
+# Without a hub there is no meeting to wait for.
+expect_code 0 on b 'hub stop default'
+for command in 'migrate c to a' 'stop c*' 'start c' 'call c get' 'drain a' 'undrain a' 'dispatch news to=a'; do
+    expect_code 3 on b "$command"
+done
