@@ -221,12 +221,6 @@ int ph_session_outcome(struct ph_session *session, const struct ph_word *word, i
     return ph_session_report(session, op, type, same, timeout_ms);
 }
 
-bool ph_args_waits(const struct ph_args *args)
-{
-    const char *wait = ph_args_text(args, "wait");
-    return !wait || strcmp(wait, "no") != 0;
-}
-
 int ph_session_init_target(struct ph_session *session, const struct ph_args *args, size_t count,
                            enum ph_target_past past, struct ph_target *target)
 {

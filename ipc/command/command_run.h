@@ -18,11 +18,11 @@ bool ph_args_flag(const struct ph_args *, const char *option);
 
 /* The time limit of a request in ms: `timeout=`, or else `fallback_ms`; UINT64_MAX is none. */
 uint64_t ph_args_timeout(const struct ph_args *, uint64_t fallback_ms);
+/* Does the command wait until its request is done (`wait=`)? */
+bool ph_args_waits(const struct ph_args *);
 
 /* ---- Requests for many (command_report.c) -------------------------------------------------- */
 
-/* Does the command wait until its request is done (`wait=`)? */
-bool ph_args_waits(const struct ph_args *);
 /* The ids that the first `count` words and `where` select. */
 PH_MUST_CHECK int ph_session_targets(struct ph_session *, const struct ph_args *, size_t count,
                                      struct ph_hub **hub, struct ph_ids *ids);

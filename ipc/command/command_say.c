@@ -52,6 +52,12 @@ uint64_t ph_args_timeout(const struct ph_args *args, uint64_t fallback_ms)
     return timeout_ms;
 }
 
+bool ph_args_waits(const struct ph_args *args)
+{
+    const char *wait = ph_args_text(args, "wait");
+    return !wait || strcmp(wait, "no") != 0;
+}
+
 struct ph_rows *ph_session_rows(struct ph_session *session, const char *type,
                                 const struct ph_column *columns, size_t count, bool single)
 {
