@@ -66,6 +66,23 @@ static void busy_node_gets_fewer_children(void **state)
     fc_destroy(c);
 }
 
+/* n3 begins with a score of 800. In no moment do the others count it with anything but that, or the
+ * estimate. */
+static void assert_busy_n3_counts_with(struct fake_cluster *c, unsigned estimate)
+{
+    fc_begin(c, 2, c->options);
+    c->nodes[2]->load = 100;
+    fc_link_all(c);
+    for (unsigned ms = 0; ms < 2000; ms++) {
+        for (unsigned node = 0; node < 2; node++)
+            if (fc_members(c, node)->in_view == 3)
+                assert_true(load_of(c, node, "n3") == estimate || load_of(c, node, "n3") == 800);
+        fc_run(c, 1);
+    }
+    assert_int_equal(fc_members(c, 1)->in_view, 3);
+    assert_int_equal(load_of(c, 1, "n3"), 800);
+}
+
 /* From its first moment in a view: children that start then would crowd on it, and stay. */
 static void new_node_counts_with_the_mean_load_until_its_score_comes(void **state)
 {
@@ -73,16 +90,7 @@ static void new_node_counts_with_the_mean_load_until_its_score_comes(void **stat
     struct fake_cluster *c = create(2, OPTIONS);
     c->nodes[0]->load = 100;
     fc_run(c, 5000);
-    fc_begin(c, 2, c->options);
-    c->nodes[2]->load = 100;
-    fc_link_all(c);
-    for (unsigned ms = 0; ms < 2000; ms++) {
-        for (unsigned node = 0; node < 2; node++)
-            if (fc_members(c, node)->in_view == 3)
-                assert_true(load_of(c, node, "n3") == 400 || load_of(c, node, "n3") == 800);
-        fc_run(c, 1);
-    }
-    assert_int_equal(load_of(c, 1, "n3"), 800);
+    assert_busy_n3_counts_with(c, 400);
     fc_destroy(c);
 }
 
@@ -94,16 +102,7 @@ static void node_that_returns_does_not_count_with_its_old_score(void **state)
     fc_kill(c, 2, true);
     c->nodes[0]->load = c->nodes[1]->load = 100;
     fc_run(c, 5000);
-    fc_begin(c, 2, c->options);
-    c->nodes[2]->load = 100;
-    fc_link_all(c);
-    for (unsigned ms = 0; ms < 2000; ms++) {
-        for (unsigned node = 0; node < 2; node++)
-            if (fc_members(c, node)->in_view == 3)
-                assert_int_equal(load_of(c, node, "n3"), 800);
-        fc_run(c, 1);
-    }
-    assert_int_equal(fc_members(c, 1)->in_view, 3);
+    assert_busy_n3_counts_with(c, 800);
     fc_destroy(c);
 }
 
