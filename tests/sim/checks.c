@@ -464,6 +464,17 @@ static bool has_come_back(const struct sim_oracle *oracle, size_t at)
     return false;
 }
 
+/* Has the instance had the spec of the request since that began? An edit may have followed before
+ * the answer was out. */
+static bool has_had_spec(const struct sim_instance *at, const struct sim_request *request)
+{
+    if (at->former && at->edited_us >= request->began_us &&
+        ph_spec_equal(at->former, request->spec))
+        return true;
+    return ph_spec_equal(at->spec, request->spec) &&
+           (!at->ended || at->ended_us >= request->began_us);
+}
+
 /* An instance of what it asked for was there since, or one that is younger than what it wrote. One
  * that runs since before, from another spec, is no answer. A wait is one, and with the same
  * spec it may have begun before. */
@@ -484,9 +495,8 @@ void sim_check_started(const struct sim_request *request)
         (oracle->asked[request->id].held_us && (request->spec->after || request->spec->every)))
         return;
     for (const struct sim_instance *at = sim->instances; at; at = at->next)
-        if (at->id == request->id && (at->epoch > written->version.clock ||
-                                      (ph_spec_equal(at->spec, request->spec) &&
-                                       (!at->ended || at->ended_us >= request->began_us))))
+        if (at->id == request->id &&
+            (at->epoch > written->version.clock || has_had_spec(at, request)))
             return;
     sim_fail(sim, "%s has acknowledged the start of c%u, and nothing of what it asked for ran",
              request->hub->node->name, request->id);

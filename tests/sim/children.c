@@ -624,7 +624,9 @@ static void update_child(struct ph_child *child)
     struct sim_instance *now = ((struct tail *)ph_child_tail(child))->now;
     if (!now)
         return;
-    ph_spec_put(now->spec);
+    ph_spec_put(now->former);
+    now->former = now->spec;
+    now->edited_us = now->node->sim->now_us;
     now->spec = ph_spec_get(ph_spec_asked(ph_child_spec_rcu(child)));
 }
 

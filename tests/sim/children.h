@@ -22,6 +22,8 @@ struct sim_instance {
     uint64_t epoch, started_us, ended_us;
     uint64_t born, born_us; /* epoch and time of the first one whose work it has */
     struct ph_spec *spec;   /* as it was asked for; referenced */
+    struct ph_spec *former; /* what it had until an edit at `edited_us`; referenced, or NULL */
+    uint64_t edited_us;
     uint64_t counter;
     uint64_t turn;  /* of a job with `every=`: the time that it runs for */
     bool completed; /* a job that has ended well, by itself */

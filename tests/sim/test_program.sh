@@ -54,7 +54,8 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "83688591 --world consent,needs,alter,uneven,breaks" "2413 --world unable,services" \
     "50327321 --world quiet,jobs,options,static,replicas" \
     "1194808 --world grows,replicas,balancer,busy" \
-    "15583288 --world quiet,lines,balancer,busy,slices"; do
+    "15583288 --world quiet,lines,balancer,busy,slices" \
+    "55209707 --world quiet,shrinks,second,gossip,operators"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
