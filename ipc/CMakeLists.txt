@@ -80,6 +80,7 @@ add_library(ph_ipc STATIC
   command/log_marks.c
   command/log_reader.c
   command/log_trail.c
+  command/matched_files.c
   command/meeting.c
   command/new_ids.c
   command/node_list.c

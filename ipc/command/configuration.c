@@ -23,6 +23,7 @@
 #include "ipc/command/configuration_inside.h"
 #include "ipc/command/lasting_lines.h"
 #include "ipc/command/line_file.h"
+#include "ipc/command/matched_files.h"
 
 enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
 
@@ -180,6 +181,7 @@ struct ph_configuration *ph_configuration_create(const char *state_dir)
     struct ph_text path = PH_TEXT_INIT;
     pthread_mutex_init(&configuration->lock, NULL);
     configuration->lasting = ph_lasting_lines_create();
+    configuration->matched = ph_matched_files_create();
     configuration->starts = (struct ph_line_starts){.refused = take_back, .arg = configuration};
     if (!state_dir)
         return configuration;
@@ -222,6 +224,7 @@ struct ph_configuration *ph_configuration_copy(struct ph_configuration *configur
     pthread_mutex_init(&copy->lock, NULL);
     copy->is_copy = true;
     copy->lasting = configuration->lasting;
+    copy->matched = configuration->matched;
     copy->given_hubs = configuration->given_hubs;
     copy->began_node = configuration->began_node;
     pthread_mutex_lock(&configuration->lock);
@@ -241,6 +244,7 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
     pthread_mutex_destroy(&configuration->lock);
     if (!configuration->is_copy) {
         ph_lasting_lines_destroy(configuration->lasting);
+        ph_matched_files_destroy(configuration->matched);
         ph_ids_fini(&configuration->given_hubs);
     }
     ph_changes_fini(&configuration->changes);
@@ -301,6 +305,11 @@ static bool take_home(void *arg, struct ph_hub *hub)
 struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *configuration)
 {
     return configuration->lasting;
+}
+
+struct ph_matched_files *ph_configuration_matched(struct ph_configuration *configuration)
+{
+    return configuration->matched;
 }
 
 struct ph_changes *ph_configuration_changes(struct ph_configuration *configuration)

@@ -22,6 +22,7 @@
 struct ph_changes;
 struct ph_configuration;
 struct ph_lasting_lines;
+struct ph_matched_files;
 struct ph_new_hub;
 
 /* A node without a configuration file. `state_dir` has the saved list; it may be NULL. */
@@ -42,6 +43,7 @@ void ph_configuration_begin(struct ph_configuration *, bool compares);
 /* Before each pass: selects the hub with which the first run began, also if it does not run now. */
 void ph_configuration_use_home(struct ph_configuration *, struct ph_session *);
 struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *);
+struct ph_matched_files *ph_configuration_matched(struct ph_configuration *);
 /* What was collected; it may be printed once. */
 struct ph_changes *ph_configuration_changes(struct ph_configuration *);
 /* First pass: the file creates this hub. / Does it, in the lines so far? */

@@ -60,6 +60,7 @@ struct ph_configuration {
     struct ph_changes changes;
     struct ph_line_starts starts;
     struct ph_lasting_lines *lasting; /* a copy borrows them */
+    struct ph_matched_files *matched; /* the same */
     struct ph_line_hooks hooks;       /* in force; `lock` guards it as it does `lines` */
     struct ph_line_hooks seen_hooks;  /* of this run */
 };

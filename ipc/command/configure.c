@@ -18,6 +18,7 @@ static void begin(struct ph_configure *configure, struct ph_run *run, struct ph_
     ph_run_init(run, client, &configure->sink.sink, configure->form, true);
     run->caret = configure->caret;
     run->unchanged = client ? &configure->unchanged : NULL;
+    run->matched = client ? ph_configuration_matched(configure->place.lines) : NULL;
     if (configure->running && client)
         configure->running(configure->arg, run);
 }

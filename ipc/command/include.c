@@ -12,6 +12,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
+#include "ipc/command/matched_files.h"
 #include "ipc/language/encoding.h"
 
 enum { READ_BYTES = 65536, CANCEL_MS = 100 };
@@ -27,15 +28,15 @@ static int add(struct ph_includes *includes, const char *path)
     return 0;
 }
 
-/* Has the path a glob character that does not come from quotes or a variable? */
-static bool is_glob(const struct ph_word *path)
+/* The length up to the first glob character that does not come from quotes or a variable. */
+static size_t plain_length(const struct ph_word *path)
 {
     for (size_t i = 0; i < path->length && !path->quoted; i++) {
         bool literal = path->literal_end && i >= path->literal && i < path->literal_end;
         if (!literal && strchr("*?[", path->text[i]))
-            return true;
+            return i;
     }
-    return false;
+    return path->length;
 }
 
 /* Appends text to a pattern for glob(3), and escapes literal text. */
@@ -48,35 +49,41 @@ static void put_pattern(struct ph_text *out, const char *text, size_t length, bo
     }
 }
 
-/* For glob(3): does the error end the search? A directory that cannot be read may have matches. */
-static int is_unreadable(const char *directory, int error)
-{
-    (void)directory;
-    return error != ENOENT && error != ENOTDIR;
-}
-
-/* The same where the search may meet directories of other users. */
+/* For glob(3): does the error end the search? It may meet directories of other users. */
 static int is_fault(const char *directory, int error)
 {
-    return error != EACCES && is_unreadable(directory, error);
+    (void)directory;
+    return error != EACCES && error != ENOENT && error != ENOTDIR;
+}
+
+/* The directory that the glob names in full may have matches, so it has to be readable. */
+static int check_top(struct ph_text directory, const struct ph_word *path)
+{
+    struct ph_text top = PH_TEXT_INIT;
+    const char *slash = memrchr(path->text, '/', plain_length(path));
+    ph_text_printf(&top, "%s%.*s.", ph_text_str(&directory),
+                   slash ? (int)(slash - path->text) + 1 : 0, path->text);
+    int rc = faccessat(AT_FDCWD, top.data, R_OK, AT_EACCESS) < 0 && errno == EACCES ? -EACCES : 0;
+    ph_text_fini(&top);
+    return rc;
 }
 
 /* Adds the matching files in `directory` in the order of their names. `directory` is "" or ends
- * with a slash. `meant`: it is the first place to look. */
+ * with a slash. `missed` as in ph_matched_files_update. */
 static int match(struct ph_includes *includes, struct ph_text directory, const struct ph_word *path,
-                 bool meant)
+                 struct ph_text *missed)
 {
     struct ph_text pattern = PH_TEXT_INIT;
     size_t from = path->literal_end ? path->literal : path->length;
     size_t to = path->literal_end ? path->literal_end : path->length;
+    size_t before = includes->count;
     glob_t found = {0};
     int rc = 0;
     put_pattern(&pattern, ph_text_str(&directory), directory.length, true);
     put_pattern(&pattern, path->text, from, false);
     put_pattern(&pattern, path->text + from, to - from, true);
     put_pattern(&pattern, path->text + to, path->length - to, false);
-    meant &= !strchr(path->text + strcspn(path->text, "*?["), '/');
-    int result = glob(ph_text_str(&pattern), GLOB_MARK, meant ? is_unreadable : is_fault, &found);
+    int result = glob(ph_text_str(&pattern), GLOB_MARK, is_fault, &found);
     if (result != 0 && result != GLOB_NOMATCH)
         rc = errno ? -errno : -EIO;
     for (size_t i = 0; result == 0 && i < found.gl_pathc && rc == 0; i++) {
@@ -84,8 +91,24 @@ static int match(struct ph_includes *includes, struct ph_text directory, const s
         bool directory_too = name[strlen(name) - 1] == '/';
         rc = directory_too ? 0 : add(includes, name);
     }
+    size_t count = includes->count - before;
+    if (rc == 0 && includes->matched)
+        rc = ph_matched_files_update(includes->matched, pattern.data,
+                                     count ? includes->paths + before : NULL, count, missed);
     globfree(&found);
     ph_text_fini(&pattern);
+    return rc;
+}
+
+static int match_beside_or_here(struct ph_includes *includes, struct ph_text beside,
+                                const struct ph_word *path, struct ph_text *missed)
+{
+    size_t before = includes->count;
+    int rc = check_top(beside, path);
+    if (rc == 0)
+        rc = match(includes, beside, path, missed);
+    if (rc == 0 && beside.length && includes->count == before)
+        rc = match(includes, PH_TEXT_INIT, path, missed);
     return rc;
 }
 
@@ -93,26 +116,24 @@ int ph_includes_find(struct ph_includes *includes, const char *script, const str
                      struct ph_script_error *error)
 {
     const char *slash = strrchr(script, '/');
-    struct ph_text beside = PH_TEXT_INIT;
-    size_t before = includes->count;
+    struct ph_text beside = PH_TEXT_INIT, missed = PH_TEXT_INIT;
     int rc = 0;
     if (slash && path->text[0] != '/')
         ph_text_append(&beside, script, (size_t)(slash - script) + 1);
-    if (is_glob(path)) {
-        rc = match(includes, beside, path, true);
-        if (rc == 0 && beside.length && includes->count == before)
-            rc = match(includes, PH_TEXT_INIT, path, false);
+    if (plain_length(path) < path->length) {
+        rc = match_beside_or_here(includes, beside, path, &missed);
     } else {
         ph_text_put(&beside, path->text);
         rc = add(includes, access(beside.data, F_OK) == 0 ? beside.data : path->text);
     }
+    struct ph_shown name =
+        missed.length ? ph_shown(missed.data, missed.length) : ph_word_shown(path);
     ph_text_fini(&beside);
+    ph_text_fini(&missed);
     if (rc == PH_ELIMIT)
-        return ph_word_refuse(path, error, rc, "%s: more than %d files", ph_word_shown(path).text,
+        return ph_word_refuse(path, error, rc, "%s: more than %d files", name.text,
                               PH_INCLUDES_MAX);
-    return rc ? ph_word_refuse(path, error, rc, "%s: %s", ph_word_shown(path).text,
-                               ph_error_text(rc))
-              : 0;
+    return rc ? ph_word_refuse(path, error, rc, "%s: %s", name.text, ph_error_text(rc)) : 0;
 }
 
 void ph_includes_fini(struct ph_includes *includes)

@@ -17,9 +17,12 @@
 
 enum { PH_INCLUDES_MAX = 1000 };
 
+struct ph_matched_files;
+
 struct ph_includes {
     char **paths;
     size_t count;
+    struct ph_matched_files *matched; /* those of the configuration, or NULL */
 };
 
 /* Adds the files that `path` stands for in the given script. A path that is not a glob is always

@@ -301,7 +301,7 @@ static int source_file(struct ph_run *run, struct place *place, const struct ph_
 static int source_run(struct ph_run *run, struct place *place, const struct ph_args *args)
 {
     const struct ph_word *path = args->words[0];
-    struct ph_includes includes = {0};
+    struct ph_includes includes = {.matched = run->matched};
     int code = 0;
     if (run->depth >= SOURCE_DEPTH_MAX)
         return fail(run, place, path, PH_ELIMIT, "%s: source is nested more than 16 deep",

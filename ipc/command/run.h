@@ -30,10 +30,11 @@ struct ph_run {
     int exit_code;   /* exit code of the first failure so far */
     int unread_code; /* … and of the first `source` that has failed with a file that exists */
     struct ph_variables *variables;
-    struct ph_waiter *waiter;       /* ends `sleep` and `watch` when ph_run_cancel is called */
-    struct ph_unchanged *unchanged; /* for the passes over a configuration, or NULL */
-    unsigned depth;                 /* nesting of `source`, at most 16 */
-    atomic_bool canceled;           /* set by ph_run_cancel, read before each statement */
+    struct ph_waiter *waiter;         /* ends `sleep` and `watch` when ph_run_cancel is called */
+    struct ph_unchanged *unchanged;   /* for the passes over a configuration, or NULL */
+    struct ph_matched_files *matched; /* the same */
+    unsigned depth;                   /* nesting of `source`, at most 16 */
+    atomic_bool canceled;             /* set by ph_run_cancel, read before each statement */
 };
 
 void ph_run_init(struct ph_run *, struct ph_client *, struct ph_sink *, enum ph_form,

@@ -84,6 +84,38 @@ mv -T "$DIR/parts.d" "$DIR/loop"
 mv "$DIR/parts.away" "$DIR/parts.d"
 expect_code 0 on parts reload 'wait children = 1'
 
+# A glob passes over the directories of others, but not over one that has had a file of it.
+mkdir -p "$DIR"/apps/{a,b,foreign}
+echo 'source apps/*/svc.conf' >"$DIR/apps.conf"
+echo 'source apps/*/*.more' >>"$DIR/apps.conf"
+echo 'start a module=echo' >"$DIR/apps/a/svc.conf"
+echo 'start b module=echo' >"$DIR/apps/b/b.more"
+chmod 0 "$DIR/apps/foreign"
+weak=()
+[ "$(id -u)" != 0 ] || weak=(setpriv --bounding-set -dac_override,-dac_read_search)
+background apps "${weak[@]}" "$PROCHUB" node --name apps -c "$DIR/apps.conf"
+eventually grep -q 'is ready' "$DIR/apps.log"
+# refused_at DIRECTORY MODE NAME
+refused_at()
+{
+    chmod "$2" "$DIR/$1"
+    for command in reload diff reload; do
+        on apps "$command" >"$DIR/out" 2>"$DIR/err" && fail "$command with mode $2 of $1"
+        has "$3: .ermission denied" "$DIR/err"
+    done
+    chmod 700 "$DIR/$1"
+    expect 2 on apps count
+    expect "" on apps reload
+}
+refused_at apps/a 0 apps/a/svc.conf
+refused_at apps/b 100 apps/b/b.more
+refused_at apps 0 'apps/\*/svc.conf'
+rm "$DIR/apps/a/svc.conf"
+expect_code 0 on apps reload 'wait children = 1'
+chmod 0 "$DIR/apps/a"
+expect "" on apps reload
+chmod 700 "$DIR"/apps/{a,foreign}
+
 # A reload that fails in part shows the changes, too.
 printf '%s\n' 'start fresh module=echo' 'call nobody get' >"$DIR/parts.conf"
 expect_code 1 on parts reload
