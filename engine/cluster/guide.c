@@ -24,8 +24,8 @@ static bool has_match(const struct ph_hub *hub, const struct ph_spec *spec, stru
     return has;
 }
 
-/* A child that stays wanted when its start fails waits for its node instead. So does each one while
- * this node has yet to meet the others. */
+/* A child that stays wanted when its start fails waits for its node instead. Before this node has
+ * met the others, no rule can be judged. */
 int ph_guide_check(const struct ph_hub *hub, const struct ph_spec *spec, struct ph_error *error)
 {
     struct ph_text why = PH_TEXT_INIT;

@@ -56,9 +56,7 @@ static const struct ph_kind *kind_of(const struct ph_spec *spec)
     return spec->module ? &ph_kind_module : &ph_kind_process;
 }
 
-/* Checks whether this node can run the spec. If the hub has other nodes, one of them may have what
- * this one lacks. The hub then finds out. */
-static int check_kind(struct ph_hub *hub, const struct ph_spec *spec, struct ph_error *error)
+int ph_hub_check_kind(struct ph_hub *hub, const struct ph_spec *spec, struct ph_error *error)
 {
     ph_rcu_enter();
     const struct ph_members *members = ph_members_rcu(hub);
@@ -70,7 +68,7 @@ static int check_kind(struct ph_hub *hub, const struct ph_spec *spec, struct ph_
 static int check_spec(struct ph_hub *hub, const struct ph_spec *spec, struct ph_error *error)
 {
     int rc = ph_spec_check(spec, error);
-    return rc || spec->configured ? rc : check_kind(hub, spec, error);
+    return rc || spec->configured ? rc : ph_hub_check_kind(hub, spec, error);
 }
 
 static struct ph_event *start_event(struct ph_ids *ids, struct ph_spec *spec,

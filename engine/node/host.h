@@ -151,6 +151,10 @@ struct ph_return {
 PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, struct ph_ids *, const struct ph_return *,
                                     struct ph_op **op);
 
+/* Can this node run the spec, as ph_start asks? If the hub has other nodes, one of them may have
+ * what this one lacks. The hub then finds out. */
+PH_MUST_CHECK int ph_hub_check_kind(struct ph_hub *, const struct ph_spec *, struct ph_error *);
+
 /* ph_stop for children that the caller has looked up. Only those in `missing`, which is moved, fail
  * if they do not exist at their turn. The others have ended since, as was asked. */
 PH_MUST_CHECK int ph_hub_stop_selected(struct ph_hub *, struct ph_ids *, struct ph_id_set *missing,

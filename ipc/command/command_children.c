@@ -219,8 +219,11 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
     struct ph_error error = {0};
     struct ph_ids asked = {0};
     struct ph_text lack = PH_TEXT_INIT;
+    int rc = ph_meeting_await_specs(session, args);
+    if (rc)
+        return rc;
     find_lack(session->hub, args, ids, &lack);
-    int rc = result && ids->count <= EXPLAINED_MAX ? copy_ids(ids, &asked) : 0;
+    rc = result && ids->count <= EXPLAINED_MAX ? copy_ids(ids, &asked) : 0;
     if (rc == 0)
         rc = args->specs ? ph_start_each(session->hub, ids, args->specs, &options, result, &error)
                          : ph_start(session->hub, ids, args->spec, &options, result, &error);

@@ -6,6 +6,7 @@
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
 #include "engine/cluster/cluster.h"
+#include "engine/node/host.h"
 #include "engine/node/host_status.h"
 #include "ipc/command/command_run.h"
 #include "ipc/language/target_word.h"
@@ -70,6 +71,18 @@ int ph_meeting_await_ids(struct ph_session *session, const struct ph_args *args,
         return 0;
     for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));)
         if (ph_lookup(session->hub, id, &info) == PH_ENOTFOUND)
+            return await_meeting(session, ph_args_timeout(args, UINT64_MAX));
+    return 0;
+}
+
+int ph_meeting_await_specs(struct ph_session *session, const struct ph_args *args)
+{
+    uint64_t version;
+    struct ph_error unused; /* the start reports it */
+    if (!is_to_meet(session, &version) || !ph_args_waits(args))
+        return 0;
+    for (size_t i = 0; i < (args->specs ? args->spec_count : 1); i++)
+        if (ph_hub_check_kind(session->hub, args->specs ? args->specs[i] : args->spec, &unused))
             return await_meeting(session, ph_args_timeout(args, UINT64_MAX));
     return 0;
 }

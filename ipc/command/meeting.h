@@ -21,6 +21,9 @@ PH_MUST_CHECK int ph_meeting_await_target(struct ph_session *, const struct ph_a
 PH_MUST_CHECK int ph_meeting_await_ids(struct ph_session *, const struct ph_args *,
                                        const struct ph_ids *);
 
+/* If this node cannot run a spec of the command, since another one may. Not with `wait=no`. */
+PH_MUST_CHECK int ph_meeting_await_specs(struct ph_session *, const struct ph_args *);
+
 /* For a child or node that was not found; 5 s at most without `timeout=`. */
 PH_MUST_CHECK int ph_meeting_await_name(struct ph_session *, const struct ph_args *);
 /* The same if that node is not known. */

@@ -3,12 +3,14 @@
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
 linked=(--listen 'tcp://127.0.0.1:*')
+cc -shared -fPIC -I "$PH_SOURCE_DIR/engine" -o "$DIR/greeter.so" "$PH_SOURCE_DIR/docs/examples/greeter.c" || fail "cc"
 node a "${linked[@]}"
 a=$LAST
 seed=$(on a config | awk -F'\t' '$2 == "advertise" { print $3 }')
 guests=0
 
-# guest COMMAND: the first command of a new node. Node a answers only when that is about to run.
+# guest COMMAND [CODE]: the first command of a new node. Node a answers only when that is about to
+# run.
 guest()
 {
     local name=guest$((++guests))
@@ -17,7 +19,8 @@ guest()
         -e 'echo asks' -e "$1" -e 'wait settled'
     eventually grep -qs asks "$DIR/$name.out"
     kill -CONT "$a"
-    wait "$LAST" || fail "$1: $(cat "$DIR/$name.log")"
+    wait "$LAST"
+    [ $? = "${2:-0}" ] || fail "$1: $(cat "$DIR/$name.log")"
 }
 
 for target in 'w-*' tag:web all node:a 'where state = running'; do
@@ -38,6 +41,27 @@ guest 'dispatch news to=a'
 expect_code 0 on a 'stop c'
 guest 'start c'
 expect 1 on a 'wait settled' 'count c*'
+
+# A start is judged by the nodes, children and options of the hub.
+expect_code 0 on a 'start db module=counter on=a' 'start web module=counter on=a after=db' 'call db inc'
+guest 'start db module=counter on=typo if_exists=replace' 4
+has 'no node matches' "$DIR/guest$guests.log"
+guest 'start db module=counter on=a after=web if_exists=replace' 4
+has 'db -> web -> db' "$DIR/guest$guests.log"
+expect 1 on a 'call db get'
+expect_code 0 on a 'hub set distribution=guided'
+guest 'start anywhere module=echo' 4
+expect_code 0 on a 'hub set distribution=hash' "module load $DIR/greeter.so"
+guest 'start g module=greeter on=a'
+guest 'start h module=nobodys' 3
+
+# A stop keeps their order.
+expect_code 0 on a 'stop g db web' 'start db on=a -- sleep 1000' \
+    "start web on=a after=db shutdown=200ms check='exec:test -e $DIR/deaf' -- sh -c 'trap \"\" TERM; : >$DIR/deaf; exec sleep 1000'" \
+    'wait child web state = running'
+guest 'stop db web'
+stopped() { on a 'events where type = child_stopped' | grep -ow 'db\|web' | tail -n 2 | xargs; }
+expect 'web db' stopped
 
 # After `leave` and `join` it is the same.
 node b "${linked[@]}" --join "$seed"
