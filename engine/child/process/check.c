@@ -136,6 +136,24 @@ static void describe(const struct ph_run_result *result, struct ph_text *why)
     ph_text_printable(why, result->output + begin, end - begin);
 }
 
+/* Has the shell failed at the limit of tasks? Only its last words tell: its exit code is a common
+ * one, and the tasks may be free again. */
+static bool could_not_fork(const struct ph_text *why)
+{
+    static const char *const endings[] = {
+        ": Cannot fork",                                   /* dash */
+        ": fork: Resource temporarily unavailable",        /* bash */
+        ": fork: retry: Resource temporarily unavailable", /* bash, cut short by the time-out */
+        ": can't fork: Resource temporarily unavailable",  /* BusyBox */
+    };
+    for (size_t i = 0; i < PH_COUNT_OF(endings); i++) {
+        size_t length = strlen(endings[i]);
+        if (why->length >= length && strcmp(why->data + why->length - length, endings[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void command_done(void *arg, const struct ph_run_result *result)
 {
     struct ph_check_command *command = arg;
@@ -147,11 +165,11 @@ static void command_done(void *arg, const struct ph_run_result *result)
         return;
     check->command = NULL;
     check->late = result->timed_out;
-    if (result->exit.how == PH_EXIT_EXEC)
-        answer = PH_PROBE_NOT_ASKED;
-    else if (!result->timed_out && result->exit.how == PH_EXIT_CODE && result->exit.value == 0)
-        answer = PH_PROBE_WELL;
     describe(result, &why);
+    if (!result->timed_out && result->exit.how == PH_EXIT_CODE && result->exit.value == 0)
+        answer = PH_PROBE_WELL;
+    else if (result->exit.how == PH_EXIT_EXEC || could_not_fork(&why))
+        answer = PH_PROBE_NOT_ASKED;
     takers[answer](check, ph_text_str(&why));
     ph_text_fini(&why);
 }
