@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 
 #include "engine/base/base.h"
 #include "engine/base/fds.h"
 #include "engine/child/process/foreign_fd.h"
+#include "engine/child/process/memcopy.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/fd_victim.h"
 #include "tests/lib/place.h"
@@ -317,6 +319,27 @@ static void descriptor_beyond_the_limit_is_reported(void **state)
     place_destroy(&place);
 }
 
+/* A state is read in full although the node has no descriptor left for the copy. */
+static void state_is_read_without_a_free_descriptor(void **state)
+{
+    enum { BYTES = 2 * PH_MEMCOPY_PIECE + 1 };
+    struct ph_memcopy copy;
+    struct rlimit before;
+    int fd = memfd_create("state", MFD_CLOEXEC);
+    (void)state;
+    assert_int_equal(pwrite(fd, "x", 1, BYTES - 1), 1);
+    getrlimit(RLIMIT_NOFILE, &before);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_cur = 0, .rlim_max = before.rlim_max});
+    int rc = ph_memcopy_read_from(&copy, fd, BYTES);
+    setrlimit(RLIMIT_NOFILE, &before);
+    assert_int_equal(rc, 0);
+    assert_int_equal(ph_memcopy_step(&copy), 0);
+    assert_int_equal(copy.text.length, BYTES);
+    assert_int_equal(copy.text.data[BYTES - 1], 'x');
+    ph_memcopy_end(&copy);
+    assert_int_equal(close(fd), 0);
+}
+
 /* delegates: changes its user. Then a process of it sends a status, and is gone at once. */
 static void delegates(char **argv)
 {
@@ -380,6 +403,7 @@ int main(int argc, char **argv)
         TEST(dead_descriptor_makes_room_on_the_node),
         TEST(stored_listener_goes_with_its_key),
         TEST(descriptor_beyond_the_limit_is_reported),
+        TEST(state_is_read_without_a_free_descriptor),
         TEST(ended_sender_may_have_the_present_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

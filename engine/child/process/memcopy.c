@@ -17,6 +17,21 @@ bool ph_memcopy_size(int fd, uint64_t *size)
     return true;
 }
 
+/* Without a descriptor of its own the copy cannot outlast the caller's. A long step is better than
+ * a lost state. */
+static int read_at_once(struct ph_memcopy *copy, int fd)
+{
+    int rc;
+    copy->fd = fd;
+    while ((rc = ph_memcopy_step(copy)) > 0)
+        continue;
+    copy->fd = -1;
+    copy->total = copy->done;
+    if (rc < 0)
+        ph_memcopy_end(copy);
+    return rc;
+}
+
 int ph_memcopy_read_from(struct ph_memcopy *copy, int fd, size_t max)
 {
     uint64_t size = 0;
@@ -28,14 +43,9 @@ int ph_memcopy_read_from(struct ph_memcopy *copy, int fd, size_t max)
     if (!data)
         return -ENOMEM;
     int own = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    if (own < 0) {
-        int rc = -errno;
-        ph_free(data);
-        return rc;
-    }
     *copy = (struct ph_memcopy){
         .fd = own, .text = {.data = data, .capacity = (size_t)size + 1}, .total = (size_t)size};
-    return 0;
+    return own < 0 ? read_at_once(copy, fd) : 0;
 }
 
 int ph_memcopy_write(struct ph_memcopy *copy, const char *name, struct ph_text *text)
