@@ -77,6 +77,28 @@ answers()
 eventually answers
 expect 0 attach count
 
+# A scrape that finds none waits for one, and the node does not spin.
+node scraped --metrics '*'
+NODE=$LAST
+url=$(grep -o 'http://127\.0\.0\.1:[0-9]*/metrics' "$DIR/scraped.log")
+port=${url##*:} && port=${port%/*}
+prlimit --pid "$NODE" --nofile=3:
+exec {scrape}<>"/dev/tcp/127.0.0.1/$port"
+printf 'GET /metrics HTTP/1.0\r\n\r\n' >&$scrape
+eventually is_calm
+prlimit --pid "$NODE" --nofile=256:
+timeout 20 cat <&$scrape >"$DIR/metrics"
+has '^prochub_hub_up' "$DIR/metrics"
+
+# So does one beyond the most that are served at once.
+for i in {1..32}; do
+    exec {idle}<>"/dev/tcp/127.0.0.1/$port"
+done
+expect_code 28 curl -s --noproxy '*' --max-time 0.3 "$url"
+eventually is_calm
+exec {idle}>&-
+expect_code 0 curl -fs --noproxy '*' --max-time 20 "$url"
+
 # However few are left when the node begins to listen, it works or says why not. It does not abort.
 for limit in {12..30}; do
     code=0
