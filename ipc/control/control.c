@@ -78,6 +78,7 @@ struct ph_control {
     struct client *clients; /* list of the accepting thread */
     unsigned client_count;
     bool accepting;
+    bool is_missing;     /* the socket could not be made again, and that was said */
     uint64_t look_at_ms; /* time of the next check of the socket's file */
     atomic_bool stop, renew, told_shutdown;
     struct ph_control_owner owner;
@@ -507,11 +508,17 @@ static void look_after_lock(struct ph_control *control)
         hold_lock(control);
 }
 
+static bool note_failure(void *error, struct ph_hub *hub)
+{
+    ph_hub_note(hub, "control_failed", ((const struct ph_error *)error)->text);
+    return false;
+}
+
 /* Creates the socket again if its file was removed. That may fail for some time, for example if the
  * directory belongs to a login session that has ended. Then the next check tries again. */
 static void look_after_socket(struct ph_control *control)
 {
-    struct ph_error ignored;
+    struct ph_error error;
     uint64_t now = ph_now_ms();
     /* Relaxed: ph_control_renew wakes this thread after it has set the flag. */
     if (!atomic_exchange_explicit(&control->renew, false, memory_order_relaxed) &&
@@ -526,8 +533,11 @@ static void look_after_socket(struct ph_control *control)
     struct sockaddr_un before = control->socket.address;
     epoll_ctl(control->epoll_fd, EPOLL_CTL_DEL, control->socket.fd, NULL);
     pthread_mutex_lock(&control->lock);
-    int rc = ph_control_socket_renew(&control->socket, ph_node_name(control->node), &ignored);
+    int rc = ph_control_socket_renew(&control->socket, ph_node_name(control->node), &error);
     pthread_mutex_unlock(&control->lock);
+    if (rc < 0 && !control->is_missing)
+        ph_node_each_hub(control->node, note_failure, &error);
+    control->is_missing = rc < 0;
     if (control->socket.lock_fd != lock_fd)
         hold_lock(control);
     if (rc == 0)

@@ -26,6 +26,21 @@ kill "$LAST"
 eventually is_gone "$LAST"
 [ -z "$(ls "$other")" ] || fail "the socket stayed behind"
 
+# A socket that cannot be made again is reported, each time anew.
+node fixed --control "ipc://$DIR/place/fixed.sock"
+said() { [ "$(grep -c 'control socket is gone: ' "$DIR/fixed.log")" = "$1" ]; }
+for round in 1 2; do
+    rm -r "$DIR/place"
+    : >"$DIR/place"
+    kill -HUP "$LAST"
+    eventually said $round
+    rm "$DIR/place"
+    kill -HUP "$LAST"
+    eventually "$PROCHUB" attach "ipc://$DIR/place/fixed.sock" -e count
+done
+kill "$LAST"
+eventually is_gone "$LAST"
+
 # A variable that names no directory ends no start.
 node none
 has "control ipc://$other/none.sock" "$DIR/none.log"

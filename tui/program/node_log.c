@@ -65,6 +65,7 @@ static const struct row rows[] = {
     {.type = "config_differs",
      .level = PH_LOG_NOTICE,
      .said = "is not as the configuration says: "},
+    {.type = "control_failed", .level = PH_LOG_ERROR, .said = ": the control socket is gone: "},
     {.type = "copy_failed", .level = PH_LOG_ERROR, .said = ": the journal is not copied: "},
     {.type = "copy_kept", .level = PH_LOG_NOTICE, .said = ": "},
     {.type = "copy_set_aside", .level = PH_LOG_WARNING, .said = ": "},
