@@ -57,6 +57,7 @@ add_library(ph_ipc STATIC
   command/config_sink.c
   command/configuration.c
   command/configuration_hubs.c
+  command/configuration_save.c
   command/configure.c
   command/dropped_lines.c
   command/each.c

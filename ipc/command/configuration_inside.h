@@ -1,4 +1,4 @@
-/* What configuration.c, configuration_hubs.c and dropped_lines.c share. */
+/* What configuration.c, configuration_hubs.c, configuration_save.c and dropped_lines.c share. */
 #ifndef PH_IPC_COMMAND_CONFIGURATION_INSIDE_H
 #define PH_IPC_COMMAND_CONFIGURATION_INSIDE_H
 
@@ -86,6 +86,11 @@ static inline bool ph_line_is_in_hub(const struct ph_named_line *line, const cha
     size_t length = strlen(hub);
     return strncmp(line->key, hub, length) == 0 && line->key[length] == '/';
 }
+
+/* 0 or -errno. Only if it has a `path`. */
+PH_MUST_CHECK int ph_configuration_save(struct ph_configuration *, struct ph_node *);
+/* At the end of a run, also without one. */
+void ph_configuration_save_or_say(struct ph_configuration *, struct ph_session *);
 
 /* Stops the children of the lines that are `dropped`, unless another node names them, and waits for
  * their end. 0 or PH_ECANCELED. */
