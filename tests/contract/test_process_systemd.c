@@ -122,6 +122,28 @@ static void spec_may_name_the_socket(void **state)
     assert_int_equal(access(path, F_OK), -1);
 }
 
+static bool exists(void *path)
+{
+    return access(path, F_OK) == 0;
+}
+
+/* A program is not killed for a silence that a removed socket explains, but for the next one. */
+static void watchdog_renews_a_removed_socket(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    char key[128], *path = key + strlen("env.NOTIFY_SOCKET=");
+    snprintf(key, sizeof key, "env.NOTIFY_SOCKET=%s/notify", fixture->dir);
+    place_init(&place, fixture);
+    LAUNCH(&place, "watchdog=1s", key, "--", "sleep", "1000");
+    place_await_up(&place);
+    assert_int_equal(unlink(path), 0);
+    assert_true(eventually(exists, path, SOON_MS));
+    assert_non_null(strstr(place_await_down(&place).exit.text, "watchdog"));
+    assert_false(exists(path));
+    place_destroy(&place);
+}
+
 /* An invalid line does not affect the others. A NUL at the end of a datagram is allowed. */
 static void odd_lines_are_skipped_alone(void **state)
 {
@@ -309,6 +331,7 @@ int main(int argc, char **argv)
         TEST(watchdog_is_patient_with_who_saves),
         TEST(trigger_needs_no_watchdog),
         TEST(spec_may_name_the_socket),
+        TEST(watchdog_renews_a_removed_socket),
         TEST(odd_lines_are_skipped_alone),
         cmocka_unit_test(long_status_keeps_whole_characters),
         TEST(watchdog_can_be_switched_off),

@@ -72,7 +72,9 @@ void ph_process_watchdog_ring(struct ph_alarm *alarm)
                      ph_deadline(ph_now_ms(), shutdown_ms - silent_ms));
         return;
     }
-    if (!ph_proctree_has_died(process->spawn.pid)) /* else the keeper tells how */
+    if (ph_process_notify_renew(process)) /* it could not be heard */
+        ph_process_watchdog_arm(process);
+    else if (!ph_proctree_has_died(process->spawn.pid)) /* else the keeper tells how */
         ph_process_fail(process, PH_EXIT_FAILED, "watchdog: no WATCHDOG=1 for %llu ms",
                         (unsigned long long)patience_ms(process));
 }
