@@ -124,7 +124,7 @@ static void load_ended(void *configuration, const char *hub, const char *id)
 static void load(struct ph_configuration *configuration)
 {
     static const struct ph_line_file_calls calls = {.line = load_line, .ended = load_ended};
-    ph_line_file_read(configuration->path, &calls, configuration);
+    configuration->unread = ph_line_file_read(configuration->path, &calls, configuration);
 }
 
 struct ph_configuration *ph_configuration_create(const char *state_dir)
@@ -176,7 +176,7 @@ struct ph_configuration *ph_configuration_copy(struct ph_configuration *configur
     pthread_mutex_init(&copy->lock, NULL);
     copy->is_copy = true;
     copy->lasting = configuration->lasting;
-    copy->matched = configuration->matched;
+    copy->matched = ph_matched_files_copy(configuration->matched);
     copy->given_hubs = configuration->given_hubs;
     copy->began_node = configuration->began_node;
     pthread_mutex_lock(&configuration->lock);
@@ -194,9 +194,9 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
         return;
     tdestroy(configuration->lines, ph_named_line_free);
     pthread_mutex_destroy(&configuration->lock);
+    ph_matched_files_destroy(configuration->matched);
     if (!configuration->is_copy) {
         ph_lasting_lines_destroy(configuration->lasting);
-        ph_matched_files_destroy(configuration->matched);
         ph_ids_fini(&configuration->given_hubs);
     }
     ph_changes_fini(&configuration->changes);
@@ -420,7 +420,8 @@ static void drop_unseen(const void *node, VISIT when, void *arg)
 }
 
 /* A node may be killed before the run ends. Its journal then has the children of new lines, which
- * must end if the lines are removed. */
+ * must end if the lines are removed. And another node that drops such a line may ask before its
+ * turn. */
 static void name_new(const void *node, VISIT when, void *any)
 {
     struct ph_named_line *line = *(struct ph_named_line *const *)node;
@@ -465,10 +466,9 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
     pthread_mutex_lock(&configuration->lock);
     bool any_new = false;
     twalk_r(configuration->lines, drop_unseen, NULL);
-    if (configuration->path)
-        twalk_r(configuration->lines, name_new, &any_new);
+    twalk_r(configuration->lines, name_new, &any_new);
     pthread_mutex_unlock(&configuration->lock);
-    if (any_new)
+    if (any_new && configuration->path)
         (void)!ph_configuration_save(configuration,
                                      session->node); /* a failure is told at the end of the run */
     if (configuration->compares)
@@ -571,7 +571,7 @@ void ph_configuration_release(struct ph_configuration *configuration)
 static int refuse_twice(struct ph_session *session, const struct ph_named_line *line,
                         const char *id, uint64_t hash)
 {
-    if (line->hash == hash)
+    if (line->hash == hash || session->place.partial) /* then the hash is not the first line's */
         return 0;
     return ph_session_error(session, NULL, PH_EREFUSED, "%s: %s", id, said_twice);
 }
@@ -592,7 +592,12 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
             twice = refused ? refused : twice;
             continue;
         }
-        note(configuration, line, hub, id, hash);
+        /* The missing file may have set its variables. As an old line it changes no child that the
+         * hub knows, and for the next run it was never applied. */
+        bool doubtful = session->place.partial && before != hash;
+        uint64_t kept = before > PH_APPLIED_GONE ? before : PH_ONLY_NAMED;
+        note(configuration, line, hub, id, doubtful ? kept : hash);
+        before = doubtful ? hash : before;
         /* A new hub waits for an edited line (prepare_hub). A lock may hold the edit before it. */
         bool awaited =
             line && line->edited && (!session->place.again || configuration->starts.locked);
@@ -674,6 +679,12 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
         ph_node_each_hub(session->node, take_home, configuration);
     if (!session->place.again)
         say_stopped(configuration, session);
+    if (configuration->unread)
+        ph_session_warn(session, NULL,
+                        "%s cannot be read: %s; stop the children of lines that were removed while "
+                        "this node was down",
+                        configuration->path, ph_error_text(configuration->unread));
+    configuration->unread = 0;
     ph_dropped_lines_prune(configuration, session);
     ph_configuration_save_or_say(configuration, session);
     return refusal ? refusal : configuration->refusal;

@@ -39,6 +39,7 @@ struct ph_named_line {
 struct ph_configuration {
     char *path; /* path of the saved list, or NULL */
     bool loaded;
+    int unread; /* why that has failed, until it is said */
     pthread_mutex_t lock;
     char *file;  /* the configuration itself, or NULL; `lock` guards it */
     void *lines; /* tree (tsearch) of the lines; `lock` guards it, and only the run changes it */
@@ -60,9 +61,9 @@ struct ph_configuration {
     struct ph_changes changes;
     struct ph_line_starts starts;
     struct ph_lasting_lines *lasting; /* a copy borrows them */
-    struct ph_matched_files *matched; /* the same */
-    struct ph_line_hooks hooks;       /* in force; `lock` guards it as it does `lines` */
-    struct ph_line_hooks seen_hooks;  /* of this run */
+    struct ph_matched_files *matched;
+    struct ph_line_hooks hooks;      /* in force; `lock` guards it as it does `lines` */
+    struct ph_line_hooks seen_hooks; /* of this run */
 };
 
 static inline int ph_named_line_compare(const void *a, const void *b)

@@ -124,16 +124,19 @@ int ph_includes_find(struct ph_includes *includes, const char *script, const str
         rc = match_beside_or_here(includes, beside, path, &missed);
     } else {
         ph_text_put(&beside, path->text);
-        rc = add(includes, access(beside.data, F_OK) == 0 ? beside.data : path->text);
+        bool absent = access(beside.data, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
+        rc = add(includes, absent ? path->text : beside.data);
     }
     struct ph_shown name =
         missed.length ? ph_shown(missed.data, missed.length) : ph_word_shown(path);
+    const char *cure =
+        missed.length ? "; it was matched before: let the node search its directory" : "";
     ph_text_fini(&beside);
     ph_text_fini(&missed);
     if (rc == PH_ELIMIT)
         return ph_word_refuse(path, error, rc, "%s: more than %d files", name.text,
                               PH_INCLUDES_MAX);
-    return rc ? ph_word_refuse(path, error, rc, "%s: %s", name.text, ph_error_text(rc)) : 0;
+    return rc ? ph_word_refuse(path, error, rc, "%s: %s%s", name.text, ph_error_text(rc), cure) : 0;
 }
 
 void ph_includes_fini(struct ph_includes *includes)

@@ -13,13 +13,15 @@ enum { KEY_AT = 17 }; /* behind the hash or this word, and a blank */
 static const char ended_word[] = "ended-with-node:";
 _Static_assert(sizeof ended_word == KEY_AT, "it stands in the place of a hash");
 
-void ph_line_file_read(const char *path, const struct ph_line_file_calls *calls, void *arg)
+int ph_line_file_read(const char *path, const struct ph_line_file_calls *calls, void *arg)
 {
     FILE *file = fopen(path, "re");
     char *text = NULL;
     size_t size = 0;
     ssize_t length;
-    while (file && (length = getline(&text, &size, file)) > KEY_AT) {
+    if (!file)
+        return errno == ENOENT ? 0 : -errno;
+    while ((length = getline(&text, &size, file)) > KEY_AT) {
         char *end, *hub = text + KEY_AT;
         uint64_t hash = strtoull(text, &end, 16);
         bool ended = strncmp(text, ended_word, strlen(ended_word)) == 0;
@@ -33,9 +35,10 @@ void ph_line_file_read(const char *path, const struct ph_line_file_calls *calls,
         else
             calls->line(arg, hub, slash + 1, hash);
     }
+    int rc = ferror(file) ? -errno : 0;
     free(text);
-    if (file)
-        fclose(file);
+    fclose(file);
+    return rc;
 }
 
 void ph_line_file_put(FILE *file, const char *key, uint64_t hash)

@@ -17,8 +17,8 @@ struct ph_line_file_calls {
     void (*ended)(void *arg, const char *hub, const char *id);
 };
 
-/* Reads up to the first line that is not valid. A missing file is empty. */
-void ph_line_file_read(const char *path, const struct ph_line_file_calls *, void *arg);
+/* Reads up to the first line that is not valid. A missing file is empty. 0 or -errno. */
+PH_MUST_CHECK int ph_line_file_read(const char *path, const struct ph_line_file_calls *, void *arg);
 
 /* Replaces the file by what `fill` puts, all or nothing. 0 or -errno. */
 PH_MUST_CHECK int ph_line_file_write(const char *path, void (*fill)(void *arg, FILE *), void *arg);

@@ -32,6 +32,27 @@ void ph_matched_files_destroy(struct ph_matched_files *files)
     ph_free(files);
 }
 
+struct ph_matched_files *ph_matched_files_copy(struct ph_matched_files *files)
+{
+    struct ph_matched_files *copy = ph_matched_files_create();
+    pthread_mutex_lock(&files->lock);
+    copy->paths = ph_alloc((files->count + 1) * sizeof *copy->paths);
+    for (size_t i = 0; i < files->count; i++)
+        copy->paths[copy->count++] = ph_copy_text(files->paths[i], strlen(files->paths[i]));
+    pthread_mutex_unlock(&files->lock);
+    return copy;
+}
+
+/* A copy without double slashes, between which a wildcard of fnmatch(3) would find a name. */
+static char *squeezed(const char *path)
+{
+    char *copy = ph_alloc(strlen(path) + 1), *end = copy;
+    for (; *path; path++)
+        if (path[0] != '/' || path[1] != '/')
+            *end++ = *path;
+    return copy;
+}
+
 static int compare(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
@@ -76,13 +97,15 @@ static int sift(struct ph_matched_files *files, size_t known, const char *patter
 int ph_matched_files_update(struct ph_matched_files *files, const char *pattern, char *const *paths,
                             size_t count, struct ph_text *missed)
 {
+    char *plain = squeezed(pattern);
     pthread_mutex_lock(&files->lock);
     size_t known = files->count;
     files->paths = ph_realloc(files->paths, (known + count + 1) * sizeof *files->paths);
     for (size_t i = 0; i < count; i++)
-        files->paths[files->count++] = ph_copy_text(paths[i], strlen(paths[i]));
+        files->paths[files->count++] = squeezed(paths[i]);
     qsort(files->paths + known, count, sizeof *files->paths, compare);
-    int rc = sift(files, known, pattern, missed);
+    int rc = sift(files, known, plain, missed);
     pthread_mutex_unlock(&files->lock);
+    ph_free(plain);
     return rc;
 }

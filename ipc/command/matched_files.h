@@ -17,6 +17,7 @@
 struct ph_matched_files;
 
 struct ph_matched_files *ph_matched_files_create(void);
+struct ph_matched_files *ph_matched_files_copy(struct ph_matched_files *);
 void ph_matched_files_destroy(struct ph_matched_files *);
 
 /* Notes the `count` files that `pattern` of glob(3) has just matched. -errno if it has missed an

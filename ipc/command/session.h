@@ -67,6 +67,7 @@ struct ph_session_place {
     bool configuration;             /* the statements are the node's configuration */
     bool looks;                     /* its first pass (configuration.h) */
     bool again;                     /* the configuration has run before */
+    bool partial;                   /* it runs although an included file could not be read */
     bool force;                     /* of struct ph_reload */
     bool attached;                  /* the statements come from another process */
     bool reads; /* only commands with PH_COMMAND_READS, and no values of env. variables */

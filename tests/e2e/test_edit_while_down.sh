@@ -67,6 +67,31 @@ end
 begin
 started 'app 3' 'db 1' 'last 1'
 
+# Without its include the file may mean something else. It changes no child, and starts those that are new.
+end
+with_include() { printf '%s\n' 'let V 1' "source $DIR/site" "start v alive=0 -- sh -c 'echo v \$0 >>$DIR/starts; exec sleep 1000' \$V" "$@"; }
+with_include "$(line app 3)" >"$conf"
+echo 'let V 2' >"$DIR/site"
+begin
+started 'app 3' 'v 2'
+end
+mv "$DIR/site" "$DIR/site.away"
+with_include "$(line app 4)" "$(line new 1)" >"$conf"
+begin
+started 'app 3' 'new 1' 'v 2'
+mv "$DIR/site.away" "$DIR/site"
+expect_code 0 attach reload
+eventually have_started 4
+expect 'app 4' tail -n +4 "$DIR/starts"
+
+# A list that cannot be read is named.
+end
+rm "$DIR/state/configuration"
+mkdir "$DIR/state/configuration"
+begin
+has 'state/configuration cannot be read' "$DIR/n.log"
+rmdir "$DIR/state/configuration"
+
 # Another node names the dropped line, so its child is there for what follows.
 end
 echo 'start kept-[1..20] module=echo' | tee "$conf" >"$DIR/other"

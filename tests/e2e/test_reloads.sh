@@ -85,9 +85,11 @@ mv "$DIR/parts.away" "$DIR/parts.d"
 expect_code 0 on parts reload 'wait children = 1'
 
 # A glob passes over the directories of others, but not over one that has had a file of it.
-mkdir -p "$DIR"/apps/{a,b,foreign}
-echo 'source apps/*/svc.conf' >"$DIR/apps.conf"
-echo 'source apps/*/*.more' >>"$DIR/apps.conf"
+mkdir -p "$DIR"/apps/{a,b,c,foreign}
+printf '%s\n' 'source apps/*/svc.conf' 'source apps//*.more' 'source apps/*/*.more' \
+    'try source apps/c/optional' >"$DIR/apps.conf"
+echo 'start top module=echo' >"$DIR/apps/top.more"
+echo 'start c module=echo' >"$DIR/apps/c/optional"
 echo 'start a module=echo' >"$DIR/apps/a/svc.conf"
 echo 'start b module=echo' >"$DIR/apps/b/b.more"
 chmod 0 "$DIR/apps/foreign"
@@ -104,17 +106,29 @@ refused_at()
         has "$3: .ermission denied" "$DIR/err"
     done
     chmod 700 "$DIR/$1"
-    expect 2 on apps count
+    expect 4 on apps count
     expect "" on apps reload
 }
 refused_at apps/a 0 apps/a/svc.conf
 refused_at apps/b 100 apps/b/b.more
+refused_at apps/c 0 apps/c/optional
 refused_at apps 0 'apps/\*/svc.conf'
 rm "$DIR/apps/a/svc.conf"
-expect_code 0 on apps reload 'wait children = 1'
+expect_code 0 on apps reload 'wait children = 3'
+echo 'start only-compared module=echo' >"$DIR/apps/a/svc.conf"
+expect_code 0 on apps diff
 chmod 0 "$DIR/apps/a"
 expect "" on apps reload
 chmod 700 "$DIR"/apps/{a,foreign}
+
+# A line counts for other nodes once its file is read, also while an earlier one waits.
+: >"$DIR/slow.conf"
+node slow -c "$DIR/slow.conf"
+printf '%s\n' 'wait count(gate) = 1' 'start late module=echo' >"$DIR/slow.conf"
+background reloading on slow reload
+names_it() { [ "$(on slow 'configured late')" = late ]; }
+eventually names_it
+expect_code 0 on slow 'start gate module=echo' 'wait count(late) = 1'
 
 # A reload that fails in part shows the changes, too.
 printf '%s\n' 'start fresh module=echo' 'call nobody get' >"$DIR/parts.conf"
