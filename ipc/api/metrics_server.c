@@ -1,14 +1,12 @@
 #include "ipc/api/metrics_server.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <microhttpd.h>
 #include <poll.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "engine/base/alloc.h"
-#include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/fds.h"
 #include "engine/base/thread.h"
@@ -24,8 +22,6 @@ struct ph_metrics_server {
     struct ph_linking *linking;
     struct ph_listen socket;
     struct MHD_Daemon *daemon;
-    pthread_t thread;
-    bool serves; /* the thread was started */
 };
 
 /* Writes the body, and returns the status. */
@@ -64,69 +60,48 @@ static enum MHD_Result on_request(void *server, struct MHD_Connection *connectio
 }
 /* NOLINTEND(readability-function-size,readability-non-const-parameter) */
 
-/* False: there is no descriptor, so the connection still waits. */
-static bool accept_one(struct ph_metrics_server *server)
+/* Clients never take the descriptors that journal and links need. */
+static enum MHD_Result on_accept(void *arg, const struct sockaddr *address, socklen_t length)
 {
-    struct sockaddr_storage address;
-    socklen_t length = sizeof address;
-    struct sockaddr *peer = (struct sockaddr *)&address;
-    int fd = accept4(server->socket.fd, peer, &length, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (fd < 0)
-        return errno == EAGAIN || errno == ECONNABORTED;
-    /* Clients never take the descriptors that journal and links need. */
-    if (ph_fds_fit(fd, PH_FDS_CLIENTS))
-        MHD_add_connection(server->daemon, fd, peer, length); /* closes it if that fails */
-    else
-        close(fd);
-    return true;
+    (void)arg, (void)address, (void)length;
+    return ph_fds_have_room(PH_FDS_CLIENTS) ? MHD_YES : MHD_NO;
 }
 
-static bool is_full(struct MHD_Daemon *daemon)
+/* Without a descriptor libmicrohttpd tries to accept again and again, and only reports each try. */
+static void on_error(void *arg, const char *format, va_list values)
 {
-    return MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections >=
-           PH_METRICS_CLIENTS_MAX;
+    (void)arg, (void)format, (void)values;
+    if (!ph_fds_have_room(PH_FDS_ALL))
+        poll(NULL, 0, PAUSE_MS);
 }
 
-static int wait_ms(struct MHD_Daemon *daemon, bool pauses)
+static ino_t inode_of(int fd)
 {
-    MHD_UNSIGNED_LONG_LONG ms;
-    if (MHD_get_timeout(daemon, &ms) != MHD_YES)
-        return pauses ? PAUSE_MS : -1;
-    return pauses && ms > PAUSE_MS ? PAUSE_MS : (int)ms;
-}
-
-/* Accepts in place of libmicrohttpd, which without a descriptor tries again without a pause. Ends
- * when the socket is shut down. */
-static void *serve(void *arg)
-{
-    struct ph_metrics_server *server = arg;
-    struct MHD_Daemon *daemon = server->daemon;
-    int clients = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-    for (bool pauses = false;;) {
-        struct pollfd fds[] = {
-            {.fd = server->socket.fd, .events = pauses || is_full(daemon) ? 0 : POLLIN},
-            {.fd = clients, .events = POLLIN},
-        };
-        poll(fds, PH_COUNT_OF(fds), wait_ms(daemon, pauses));
-        if (fds[0].revents & POLLHUP)
-            return NULL;
-        pauses = fds[0].revents & POLLIN && !accept_one(server);
-        MHD_run(daemon);
-    }
+    struct stat file;
+    return fstat(fd, &file) == 0 ? file.st_ino : 0;
 }
 
 static int start_daemon(struct ph_metrics_server *server)
 {
-    if (fcntl(server->socket.fd, F_SETFL, O_NONBLOCK) < 0)
-        return -errno;
-    server->daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, NULL, NULL,
-                                      on_request, server, MHD_OPTION_CONNECTION_TIMEOUT,
-                                      (unsigned)PH_METRICS_IDLE_S, MHD_OPTION_END);
-    if (!server->daemon)
-        return ph_fds_have_room(PH_FDS_ALL) ? PH_EFAILED : -EMFILE;
-    int rc = ph_thread_start(&server->thread, "ph-metrics", serve, server, 0);
-    server->serves = rc == 0;
-    return rc;
+    ino_t inode = inode_of(server->socket.fd);
+    sigset_t before;
+    ph_thread_block_signals(&before);
+    server->daemon = MHD_start_daemon(
+        MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_ERROR_LOG, 0, on_accept, NULL,
+        on_request, server, MHD_OPTION_EXTERNAL_LOGGER, on_error, NULL, MHD_OPTION_LISTEN_SOCKET,
+        server->socket.fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)PH_METRICS_CLIENTS_MAX,
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)PH_METRICS_IDLE_S, MHD_OPTION_END);
+    ph_thread_restore_signals(&before);
+    if (server->daemon)
+        return 0;
+    /* libmicrohttpd closes the socket on some of its failures, and does not say which it was. */
+    if (inode_of(server->socket.fd) != inode) {
+        ph_free(server->socket.endpoint);
+        server->socket = (struct ph_listen){.fd = -1};
+    }
+    if (!ph_fds_have_room(PH_FDS_ALL))
+        return -EMFILE;
+    return ph_threads_try(1) ? -EAGAIN : PH_EFAILED;
 }
 
 int ph_metrics_server_start(struct ph_node *node, struct ph_linking *linking, const char *address,
@@ -164,12 +139,10 @@ void ph_metrics_server_stop(struct ph_metrics_server *server)
 {
     if (!server)
         return;
-    if (server->serves) {
-        shutdown(server->socket.fd, SHUT_RDWR);
-        pthread_join(server->thread, NULL);
-    }
-    if (server->daemon)
+    if (server->daemon) {
+        MHD_quiesce_daemon(server->daemon); /* gives the socket back, which is closed below */
         MHD_stop_daemon(server->daemon);
+    }
     ph_listen_close(&server->socket);
     ph_free(server);
 }

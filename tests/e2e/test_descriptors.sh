@@ -99,6 +99,12 @@ eventually is_calm
 exec {idle}>&-
 expect_code 0 curl -fs --noproxy '*' --max-time 20 "$url"
 
+# A client that goes amid its request makes room at once.
+for i in {1..40}; do
+    printf 'GET /met' >"/dev/tcp/127.0.0.1/$port"
+done
+expect_code 0 curl -fs --noproxy '*' --max-time 8 "$url"
+
 # However few are left when the node begins to listen, it works or says why not. It does not abort.
 for limit in {12..30}; do
     code=0
