@@ -347,30 +347,6 @@ static void command_is_asked(void **state)
     ph_process_destroy_any(place.process);
 }
 
-/* A shell that gets no process for its command says nothing about the program. The same words amid
- * another line do. */
-static void shell_that_cannot_fork_is_no_failure(void **state)
-{
-    struct fixture *fixture = *state;
-    struct place place;
-    char key[512], sick[256];
-    snprintf(sick, sizeof sick, "%s/sick", fixture->file);
-    snprintf(key, sizeof key,
-             "check=exec:cd %s || exit 0; test -e sick && more=' a worker';"
-             "echo \"sh: 1: Cannot fork$more\" >&2; exit 2",
-             fixture->file);
-    place_init(&place, *state);
-    LAUNCH(&place, key, "check.every=1ms", "check.failures=1", "--", "sleep", "1000");
-    place_await_up(&place);
-    assert_int_equal(mkdir(fixture->file, 0700), 0);
-    await_note(&place, "sh: 1: Cannot fork");
-    assert_int_equal(mkdir(sick, 0700), 0);
-    assert_non_null(strstr(place_await_down(&place).exit.text, "Cannot fork a worker"));
-    assert_int_equal(rmdir(sick), 0);
-    assert_int_equal(rmdir(fixture->file), 0);
-    ph_process_destroy_any(place.process);
-}
-
 static bool misses_its_directory(void *arg)
 {
     struct ph_process_info info;
@@ -463,7 +439,6 @@ int main(void)
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),
         TEST(command_is_asked),
-        TEST(shell_that_cannot_fork_is_no_failure),
         TEST(first_check_is_repeated_soon_without_its_directory),
         TEST(last_line_of_a_long_output_is_the_reason),
         TEST(command_has_the_variables_of_the_file),

@@ -26,6 +26,21 @@ kill -TERM "$LAST"
 eventually is_gone "$LAST"
 expect_code 143 wait "$LAST"
 
+# The failures of a check do not count while the node has no tasks left, since its shell may have none.
+background short prlimit --stack=$((512 << 20)) "$PROCHUB" node --name short
+eventually grep -q 'is ready' "$DIR/short.log"
+expect_code 0 on short "start c check='exec:test ! -e $DIR/sick' check.every=20ms check.failures=1 -- sleep 1000"
+shortage=--nproc=1:
+[ $EUID != 0 ] || shortage=--as=$(awk '/^VmSize/ { printf "%.0f", ($2 + 256 * 1024) * 1024 }' "/proc/$LAST/status"):
+prlimit --pid "$LAST" "$shortage"
+: >"$DIR/sick"
+eventually grep -q 'not counted at the limit of tasks' "$DIR/short.log"
+expect_code 1 grep 'is being stopped' "$DIR/short.log"
+prlimit --pid "$LAST" "$relief"
+eventually grep -q 'is being stopped' "$DIR/short.log"
+kill -TERM "$LAST"
+eventually is_gone "$LAST"
+
 # open_console COMMAND...: runs it on a terminal.
 open_console()
 {

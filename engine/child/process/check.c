@@ -6,6 +6,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
+#include "engine/base/thread.h"
 #include "engine/child/child.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/spec/spec.h"
@@ -14,6 +15,7 @@ enum {
     FIRST_PAUSE_MS = 100,   /* before the first success; doubled … */
     DOUBLED_UNTIL_MS = 800, /* … up to this, … */
     GROWTH = 32,            /* … and then it grows by that part of itself */
+    COMMAND_TASKS = 4,      /* a shell with a short pipeline */
 };
 
 static const char exec[] = "exec:";
@@ -136,22 +138,14 @@ static void describe(const struct ph_run_result *result, struct ph_text *why)
     ph_text_printable(why, result->output + begin, end - begin);
 }
 
-/* Has the shell failed at the limit of tasks? Only its last words tell: its exit code is a common
- * one, and the tasks may be free again. */
-static bool could_not_fork(const struct ph_text *why)
+/* May the command have failed for want of tasks? Neither its exit code nor its output tells that
+ * surely. A limit of the child alone is no excuse: it may have used that up itself. */
+static bool is_short_of_tasks(const struct ph_check *check, struct ph_text *why)
 {
-    static const char *const endings[] = {
-        ": Cannot fork",                                   /* dash */
-        ": fork: Resource temporarily unavailable",        /* bash */
-        ": fork: retry: Resource temporarily unavailable", /* bash, cut short by the time-out */
-        ": can't fork: Resource temporarily unavailable",  /* BusyBox */
-    };
-    for (size_t i = 0; i < PH_COUNT_OF(endings); i++) {
-        size_t length = strlen(endings[i]);
-        if (why->length >= length && strcmp(why->data + why->length - length, endings[i]) == 0)
-            return true;
-    }
-    return false;
+    if (!check->well || ph_threads_try(COMMAND_TASKS) == 0)
+        return false;
+    ph_text_put(why, "; not counted at the limit of tasks: " PH_THREADS_CURE);
+    return true;
 }
 
 static void command_done(void *arg, const struct ph_run_result *result)
@@ -168,7 +162,7 @@ static void command_done(void *arg, const struct ph_run_result *result)
     describe(result, &why);
     if (!result->timed_out && result->exit.how == PH_EXIT_CODE && result->exit.value == 0)
         answer = PH_PROBE_WELL;
-    else if (result->exit.how == PH_EXIT_EXEC || could_not_fork(&why))
+    else if (result->exit.how == PH_EXIT_EXEC || is_short_of_tasks(check, &why))
         answer = PH_PROBE_NOT_ASKED;
     takers[answer](check, ph_text_str(&why));
     ph_text_fini(&why);
