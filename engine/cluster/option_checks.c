@@ -38,13 +38,27 @@ const struct ph_member *ph_options_old_member(const struct ph_hub *hub)
     return NULL;
 }
 
+/* A node without a quorum may change its options, to get one. But it must not ask for more nodes:
+ * it would bring that to the others, and may stop them. */
+static int check_fenced(const struct ph_hub *hub, uint64_t needed, struct ph_error *error)
+{
+    if (needed <= hub->cluster->in_view || needed <= ph_quorum_needed(hub))
+        return 0;
+    return ph_error_set(error, PH_EREFUSED,
+                        "%llu nodes would be needed, and this node has no quorum as it is: ask "
+                        "for more on a node that has one",
+                        (unsigned long long)needed);
+}
+
 static int check_rule(const struct ph_hub *hub, const struct ph_hub_options *next,
                       struct ph_error *error)
 {
     const struct ph_cluster *cluster = hub->cluster;
     bool same = next->partition == hub->options.partition;
     uint64_t needed = ph_rule_needed(hub, next, same ? ph_rule_nodes(cluster) : cluster->in_view);
-    if (hub->fenced || cluster->in_view >= needed)
+    if (hub->fenced)
+        return check_fenced(hub, needed, error);
+    if (cluster->in_view >= needed)
         return 0;
     return ph_error_set(error, PH_EREFUSED,
                         "%llu nodes would be needed, and %u are here: everything would stop; "
@@ -60,8 +74,10 @@ static int check_quorum(const struct ph_hub *hub, const struct ph_hub_options *n
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t size =
         ph_quorum_size_by(cluster, hub->options.majority_initial_size, next->majority_initial_size);
-    if (next->partition != PH_PARTITION_MAJORITY || hub->fenced || cluster->in_view > size / 2)
+    if (next->partition != PH_PARTITION_MAJORITY || cluster->in_view > size / 2)
         return 0;
+    if (hub->fenced)
+        return check_fenced(hub, size / 2 + 1, error);
     return ph_error_set(error, PH_EREFUSED,
                         "of %llu nodes %u are here, which is no majority: everything would stop; "
                         "`quorum reset` in the hub %s first makes those that are here count",

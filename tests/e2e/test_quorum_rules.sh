@@ -35,6 +35,10 @@ on n1 "pids $(ask n1 'children where state = starting' 'v[0]["id"]')"
 says 'has no instance: '
 exits_on 4 n1 'quorum reset'
 says 'hub set static.size=2'
+for more in static.size=20 'partition=majority majority.initial_size=30'; do
+    exits_on 4 n1 "hub set $more"
+    says 'on a node that has one'
+done
 on n1 'hub set static.size=2'
 settled n1 n2
 eventually 10 runs service 6
