@@ -421,11 +421,13 @@ static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_supe
     removed(hub, child, "");
 }
 
-static bool is_same_program(const struct ph_spec *a, const struct ph_spec *b)
+/* A stored state (`fdstore=`) passes to another executable, as in a replacement at rest. */
+static bool may_take_state(const struct ph_spec *a, const struct ph_spec *b)
 {
     if (a->module || b->module)
         return a->module && b->module && strcmp(a->module, b->module) == 0;
-    return strcmp(a->argv[0], b->argv[0]) == 0;
+    return strcmp(a->argv[0], b->argv[0]) == 0 ||
+           (a->fdstore && b->fdstore && !a->socket && !b->socket);
 }
 
 /* The state that a move has brought may be the only copy. It outlasts a restart and other options,
@@ -439,7 +441,7 @@ static void review_state(struct ph_hub *hub, struct ph_child *child,
     supervision->anew |= restarts;
     if (supervision->restored && (restarts || (call->spec && !ph_spec_equal(call->spec, has)))) {
         ph_text_fini(&supervision->unused);
-    } else if (supervision->unused.data && call->spec && !is_same_program(call->spec, has)) {
+    } else if (supervision->unused.data && call->spec && !may_take_state(call->spec, has)) {
         ph_hub_record_text(hub, "state_lost", child->id, call->cause, "it has got another program");
         ph_text_fini(&supervision->unused);
     }

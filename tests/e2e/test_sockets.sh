@@ -119,4 +119,9 @@ expect 'refused 0 last 1' python3 "$DIR/client.py" "$(port_of n1 w)" "$DIR/stop"
 expect_code 0 on n1 'signal w KILL' 'wait child w restarts = 1' 'wait child w state = running' \
     'signal w KILL' 'wait child w state = backoff' 'migrate w to n2' 'wait settled = true'
 expect 'refused 0 last 2' python3 "$DIR/client.py" "$(port_of n2 w)" "$DIR/stop"
+
+# What it has stored outlasts another program that does not come up on another node.
+expect_code 1 on n1 'start w fdstore=1 ready=notify on=n1 if_exists=replace on_failure=rollback -- false'
+expect_code 0 on n1 'wait child w state = running' 'wait settled = true'
+expect 'refused 0 last 3' python3 "$DIR/client.py" "$(port_of "$(on n1 'pids w' | cut -f2)" w)" "$DIR/stop"
 expect_code 0 on n1 'stop all'
