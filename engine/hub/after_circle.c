@@ -58,6 +58,18 @@ static void add_needed(struct chain *chain, const struct ph_spec *spec, int by)
     }
 }
 
+/* In a hub without a cluster a child keeps its former spec while it is being replaced. */
+static const struct ph_spec *coming_spec(struct ph_hub *hub, const struct link *link)
+{
+    enum ph_state state;
+    const struct ph_spec *spec = ph_after_find(hub, link->id, link->length, &state);
+    if (!spec || hub->cluster || state == PH_STATE_RUNNING)
+        return spec;
+    const struct ph_spec *next =
+        ph_super_next_spec(ph_registry_find_rcu(hub->registry, link->id, link->length));
+    return next ? next : spec;
+}
+
 /* All that a child with that spec would wait for, the nearest first. */
 static struct chain *follow(struct ph_hub *hub, const struct ph_spec *spec)
 {
@@ -66,9 +78,7 @@ static struct chain *follow(struct ph_hub *hub, const struct ph_spec *spec)
     chain->hasher = ph_registry_table(hub->registry);
     add_needed(chain, spec, -1);
     for (int i = 0; i < chain->count; i++) {
-        const struct link *link = &chain->links[i];
-        enum ph_state state;
-        const struct ph_spec *next = ph_after_find(hub, link->id, link->length, &state);
+        const struct ph_spec *next = coming_spec(hub, &chain->links[i]);
         if (next)
             add_needed(chain, next, i);
     }

@@ -53,7 +53,8 @@ struct ph_job {
     size_t cursor;
     uint32_t hash; /* of the present id in the table */
     bool walked;   /* every id has been looked at */
-    bool is_early; /* it has come before the meeting, and is checked and sorted at its first turn */
+    bool is_early; /* it has come before the meeting, when neither nodes nor order were known */
+    bool has_had_turn;
     /* Positions in `ids` at which the job waits until all before have reported: see
      * ph_after_sort. */
     size_t *pauses;

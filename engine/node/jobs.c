@@ -132,12 +132,13 @@ static struct ph_job *take_settled(struct ph_jobs *jobs)
     return job;
 }
 
+/* The oldest first: a later job may depend on it. */
 static void relink_parked(struct ph_hub *hub)
 {
-    for (struct ph_job *job = hub->jobs.parked, *next; job; job = next) {
-        next = job->next;
-        ph_job_relink(hub, job);
-    }
+    struct ph_job *job;
+    cds_list_for_each_entry (job, &hub->jobs.walking, walking)
+        if (job->parked)
+            ph_job_relink(hub, job);
 }
 
 void ph_hub_jobs_end(struct ph_hub *hub)
@@ -295,7 +296,7 @@ static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, s
 
 static void start_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    if (gives_way(hub, job, id))
+    if (gives_way(hub, job, id) || (job->is_early && ph_job_breaks_rules(hub, job, id, length)))
         return;
     if (job->options.if_exists == PH_IF_EXISTS_KEEP && !hub->stopping)
         apply_line(hub, job, id, length);
@@ -591,42 +592,26 @@ static void run_chore(struct ph_hub *hub, struct ph_job *job)
         ph_cluster_stop_rest(hub); /* it has turned out that there is no order to keep */
 }
 
-/* Of a request with a spec for each id all different rules are checked. */
-static int check_specs(struct ph_hub *hub, const struct ph_ids *ids, const struct ph_spec *spec,
-                       const struct ph_specs *specs, bool line, struct ph_error *error)
-{
-    const struct ph_specs *each = specs ? specs->samples : NULL;
-    int rc = ph_intents_check(hub, spec, error);
-    for (size_t i = 0; rc == 0 && i < (each ? each->count : 1); i++)
-        rc = ph_guide_check(hub, each ? each->list[i] : spec, error);
-    if (rc || each || (line && ids->count == 1))
-        return rc;
-    return ph_after_check(hub, ids, spec, error);
-}
-
-/* Checks and sorts a job that has come before the meeting, now that the hub's nodes, options and
- * children are known. False: it is refused. A line of a configuration is not: it counts as applied
- * by now, and nobody would hear of that. */
-static bool begin_after_meeting(struct ph_hub *hub, struct ph_job *job)
+/* What was known when the job came may have changed since: by the meeting, or by the jobs before
+ * it. False: it closes a circle now, and has ended. */
+static bool take_first_turn(struct ph_hub *hub, struct ph_job *job)
 {
     struct ph_error refusal;
-    bool checks = job->spec && job->options.if_exists != PH_IF_EXISTS_KEEP;
-    job->is_early = false;
-    if (!checks || check_specs(hub, &job->ids, job->spec, job->specs, false, &refusal) == 0) {
-        ph_after_sort(hub, job);
-        return true;
+    bool checks = job->spec && !job->specs && job->options.if_exists != PH_IF_EXISTS_KEEP;
+    job->has_had_turn = true;
+    if (checks && ph_after_check(hub, &job->ids, job->spec, &refusal) < 0) {
+        ph_job_refuse_whole(hub, job, refusal.text);
+        return false;
     }
-    ph_hub_finish_op(hub, job->op, PH_EREFUSED, refusal.text);
-    job->op = NULL;
-    job->walked = true;
-    ph_job_end(hub, job);
-    return false;
+    if (job->is_early)
+        ph_after_sort(hub, job);
+    return true;
 }
 
 void ph_hub_jobs_run(struct ph_hub *hub)
 {
     struct ph_job *job = hub->jobs.runnable;
-    if (!ph_hub_jobs_runnable(hub) || (job->is_early && !begin_after_meeting(hub, job)))
+    if (!ph_hub_jobs_runnable(hub) || (!job->has_had_turn && !take_first_turn(hub, job)))
         return;
     /* Jobs take turns. But later ones must find the first children of a start that still sorts. */
     if (!job->sorting || job->verb != PH_EVENT_START) {
@@ -676,13 +661,24 @@ static void begin_job(struct ph_hub *hub, struct ph_job *job)
         ph_job_end(hub, job);
 }
 
+/* Of a request with a spec for each id all different rules are checked. */
+static int check_specs(struct ph_hub *hub, const struct ph_event *event, struct ph_error *error)
+{
+    const struct ph_specs *each = event->start.specs ? event->start.specs->samples : NULL;
+    int rc = ph_intents_check(hub, event->start.spec, error);
+    for (size_t i = 0; rc == 0 && i < (each ? each->count : 1); i++)
+        rc = ph_guide_check(hub, each ? each->list[i] : event->start.spec, error);
+    bool line = event->start.options.if_exists == PH_IF_EXISTS_KEEP;
+    if (rc || each || (line && event->start.ids.count == 1))
+        return rc;
+    return ph_after_check(hub, &event->start.ids, event->start.spec, error);
+}
+
 void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
 {
     size_t count = event->start.ids.count;
     struct ph_error refusal;
-    bool line = event->start.options.if_exists == PH_IF_EXISTS_KEEP;
-    if (event->start.spec && check_specs(hub, &event->start.ids, event->start.spec,
-                                         event->start.specs, line, &refusal)) {
+    if (event->start.spec && check_specs(hub, event, &refusal)) {
         ph_hub_answer(hub, event, PH_EREFUSED, refusal.text);
         return;
     }

@@ -40,7 +40,7 @@ static bool is_trouble(const struct ph_record *record)
         "state_lost",    "hook_failed",     "hook_dropped",    "node_down",       "member_refused",
         "partitioned",   "journal_failed",  "journal_damaged", "log_failed",      "socket_failed",
         "shutdown_late", "copy_failed",     "copy_set_aside",  "child_unhealthy", "link_failed",
-        "start_dropped", "request_dropped", "session_lost",    "control_failed",
+        "start_dropped", "request_dropped", "session_lost",    "control_failed",  "start_refused",
     };
     if (record->custom)
         return false;

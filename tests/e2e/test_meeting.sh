@@ -46,10 +46,13 @@ expect 1 on a 'wait settled' 'count c*'
 expect_code 0 on a 'start db module=counter on=a' 'start web module=counter on=a after=db' 'call db inc'
 guest 'start db module=counter on=typo if_exists=replace' 4
 has 'no node matches' "$DIR/guest$guests.log"
+guest 'start db module=counter on=typo if_exists=replace wait=no'
 guest 'start db module=counter on=a after=web if_exists=replace' 4
 has 'db -> web -> db' "$DIR/guest$guests.log"
 expect 1 on a 'call db get'
-expect_code 0 on a 'hub set distribution=guided'
+guest 'start patient module=echo on=late wait=no'
+expect 1 on a 'count patient'
+expect_code 0 on a 'stop patient' 'hub set distribution=guided'
 guest 'start anywhere module=echo' 4
 expect_code 0 on a 'hub set distribution=hash' "module load $DIR/greeter.so"
 guest 'start g module=greeter on=a'
@@ -76,6 +79,14 @@ has 'selects only the children that it knows' "$DIR/err"
 kill -CONT "$a"
 expect_code 0 on b 'stop c*'
 expect 0 on a 'wait settled' 'count all'
+
+# Starts that wait for a first quorum keep their order. A refusal is in the log, since nobody may wait for it.
+majority=(--hub default:partition=majority,majority.initial_size=2)
+node m "${linked[@]}" "${majority[@]}"
+expect_code 0 on m 'start z wait=no module=echo after=y' 'start y wait=no module=echo after=z'
+node n "${linked[@]}" "${majority[@]}" --join "$(on m config | awk -F'\t' '$2 == "advertise" { print $3 }')"
+expect_code 0 on m 'wait child z state = running' 'assert count(y) = 0'
+eventually grep -q 'y was not started: after: a circle' "$DIR/m.log"
 
 # Without a hub there is no meeting to wait for.
 expect_code 0 on b 'hub stop default'

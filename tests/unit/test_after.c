@@ -344,6 +344,23 @@ static void circle_is_refused_with_its_path(void **state)
     assert_int_equal(fake_code(fake_start(fake, "d", "after=a,b")), 0);
 }
 
+/* A replacement counts before it is complete: behind a lock, and while the former instance ends. */
+static void circle_is_refused_among_replacements(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    run_child(fake, "a", "");
+    run_child(fake, "b", "");
+    fake_lock(fake, "deploy", 50, 60000);
+    fake_start_with(fake, "a", "after=b", replace);
+    struct ph_op *op = fake_start_with(fake, "b", "after=a", replace);
+    fake_unlock(fake, "deploy");
+    assert_circle(op, "b -> a -> b");
+    assert_state(fake, "a", PH_STATE_STOPPING);
+    assert_circle(fake_start_with(fake, "b", "after=a", replace), "b -> a -> b");
+    assert_state(fake, "b", PH_STATE_RUNNING);
+}
+
 /* Among many ids, and behind a long chain, the shortest circle is named. */
 static void circle_is_found_among_many(void **state)
 {
@@ -506,6 +523,7 @@ int main(void)
         AFTER_TEST(forgotten_job_frees_many_at_once),
         AFTER_TEST(long_lists_are_checked_in_slices),
         AFTER_TEST(circle_is_refused_with_its_path),
+        AFTER_TEST(circle_is_refused_among_replacements),
         AFTER_TEST(circle_is_found_among_many),
         AFTER_TEST(who_needs_is_stopped_first),
         AFTER_TEST(end_of_the_hub_keeps_the_order),
