@@ -139,8 +139,6 @@ void ph_process_obey(struct ph_process *, struct ph_order *, struct ph_spec *spe
 void ph_process_free(struct ph_process *);
 /* process_notify.c: opens the socket if the spec needs one. */
 PH_MUST_CHECK int ph_process_notify_open(struct ph_process *, struct ph_exit *failure);
-/* True: the file of the socket had been removed, and is there again. */
-bool ph_process_notify_renew(struct ph_process *);
 void ph_process_notify_close(struct ph_process *);
 /* Handles received datagrams, at most `limit`. */
 void ph_process_notify_drain(struct ph_process *, int limit);

@@ -178,19 +178,6 @@ int ph_process_notify_open(struct ph_process *process, struct ph_exit *failure)
     return 0;
 }
 
-bool ph_process_notify_renew(struct ph_process *process)
-{
-    const char *path = process->notify_address;
-    if (process->notify.fd < 0 || *path != '/' ||
-        ph_socket_path_leads_to(path, &process->notify_file))
-        return false;
-    int fd = ph_notify_open_path(path, &process->notify_file);
-    if (fd < 0)
-        return false;
-    ph_loop_remove(&process->monitor->loop, &process->notify);
-    return ph_loop_add(&process->monitor->loop, &process->notify, fd, EPOLLIN) == 0;
-}
-
 void ph_process_notify_close(struct ph_process *process)
 {
     if (process->notify.fd >= 0 && process->notify_address[0] == '/')

@@ -1,6 +1,7 @@
 /* Reports to the hub about a running process, its watchdog and its health checks. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/epoll.h>
 
 #include "engine/base/base.h"
 #include "engine/base/proctree.h"
@@ -56,6 +57,20 @@ static uint64_t patience_ms(const struct ph_process *process)
                : process->watchdog_ms;
 }
 
+/* True: the file of the notify socket had been removed, and is there again. */
+static bool renew_socket(struct ph_process *process)
+{
+    const char *path = process->notify_address;
+    if (process->notify.fd < 0 || *path != '/' ||
+        ph_socket_path_leads_to(path, &process->notify_file))
+        return false;
+    int fd = ph_notify_open_path(path, &process->notify_file);
+    if (fd < 0)
+        return false;
+    ph_loop_remove(&process->monitor->loop, &process->notify);
+    return ph_loop_add(&process->monitor->loop, &process->notify, fd, EPOLLIN) == 0;
+}
+
 void ph_process_watchdog_ring(struct ph_alarm *alarm)
 {
     struct ph_process *process = ph_container_of(alarm, struct ph_process, watchdog);
@@ -72,7 +87,7 @@ void ph_process_watchdog_ring(struct ph_alarm *alarm)
                      ph_deadline(ph_now_ms(), shutdown_ms - silent_ms));
         return;
     }
-    if (ph_process_notify_renew(process)) /* it could not be heard */
+    if (renew_socket(process)) /* it could not be heard */
         ph_process_watchdog_arm(process);
     else if (!ph_proctree_has_died(process->spawn.pid)) /* else the keeper tells how */
         ph_process_fail(process, PH_EXIT_FAILED, "watchdog: no WATCHDOG=1 for %llu ms",
