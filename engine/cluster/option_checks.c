@@ -46,7 +46,7 @@ static int check_fenced(const struct ph_hub *hub, uint64_t needed, struct ph_err
         return 0;
     return ph_error_set(error, PH_EREFUSED,
                         "%llu nodes would be needed, and this node has no quorum as it is: ask "
-                        "for more on a node that has one",
+                        "for more on a node that has one, or when this one has",
                         (unsigned long long)needed);
 }
 

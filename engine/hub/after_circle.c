@@ -65,9 +65,9 @@ static const struct ph_spec *coming_spec(struct ph_hub *hub, const struct link *
     const struct ph_spec *spec = ph_after_find(hub, link->id, link->length, &state);
     if (!spec || hub->cluster || state == PH_STATE_RUNNING)
         return spec;
-    const struct ph_spec *next =
-        ph_super_next_spec(ph_registry_find_rcu(hub->registry, link->id, link->length));
-    return next ? next : spec;
+    struct ph_child *child = ph_registry_find_rcu(hub->registry, link->id, link->length);
+    struct ph_spec *next = ph_super_ends(child) ? NULL : ph_super_next_spec(child);
+    return next ? ph_spec_asked(next) : spec;
 }
 
 /* All that a child with that spec would wait for, the nearest first. */

@@ -86,7 +86,7 @@ node m "${linked[@]}" "${majority[@]}"
 expect_code 0 on m 'start z wait=no module=echo after=y' 'start y wait=no module=echo after=z'
 node n "${linked[@]}" "${majority[@]}" --join "$(on m config | awk -F'\t' '$2 == "advertise" { print $3 }')"
 expect_code 0 on m 'wait child z state = running' 'assert count(y) = 0'
-eventually grep -q 'y was not started: after: a circle' "$DIR/m.log"
+eventually grep -q 'y was not started or replaced: after: a circle' "$DIR/m.log"
 
 # Without a hub there is no meeting to wait for.
 expect_code 0 on b 'hub stop default'

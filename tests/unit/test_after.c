@@ -359,6 +359,9 @@ static void circle_is_refused_among_replacements(void **state)
     assert_state(fake, "a", PH_STATE_STOPPING);
     assert_circle(fake_start_with(fake, "b", "after=a", replace), "b -> a -> b");
     assert_state(fake, "b", PH_STATE_RUNNING);
+    fake_stop(fake, "a");
+    fake_start_with(fake, "b", "after=a", replace);
+    assert_state(fake, "b", PH_STATE_STOPPING);
 }
 
 /* Among many ids, and behind a long chain, the shortest circle is named. */

@@ -131,7 +131,7 @@ static const struct row rows[] = {
      .always = true,
      .alike = true},
     {.type = "start_failed", .level = PH_LOG_ERROR, .said = "could not be started: "},
-    {.type = "start_refused", .level = PH_LOG_WARNING, .said = "was not started: "},
+    {.type = "start_refused", .level = PH_LOG_WARNING, .said = "was not started or replaced: "},
     {.type = "state_lost", .level = PH_LOG_ERROR, .said = "lost its state: "},
     {.type = "stream_failed", .level = PH_LOG_WARNING, .said = "gives its replicas no state: "},
     {.type = "tombstones_kept", .level = PH_LOG_WARNING, .said = ": "},
