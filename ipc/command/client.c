@@ -135,6 +135,7 @@ static int local_run(struct ph_client *client, const char *script,
     struct local_client *local = ph_container_of(client, struct local_client, client);
     struct ph_log_colours colours;
     sink = ph_log_colours_begin(&colours, sink, statement, &form);
+    local->session.follows_gap = client->follows_gap;
     int rc = ph_session_run(&local->session, script, statement, form, sink);
     client->same = local->session.same == PH_SAME_ALL;
     /* A cancellation ends the current statement, or the next one if it arrives between two. So it

@@ -30,6 +30,7 @@ struct ph_client {
     /* In the first pass over a configuration: the last statement was a `start`, and its children
      * are as it says. */
     bool same;
+    bool follows_gap; /* the next statement follows a `source` that could not read its file */
     bool lost; /* its connection has ended, maybe by a repeated cancellation: open a new client */
 };
 

@@ -571,7 +571,7 @@ void ph_configuration_release(struct ph_configuration *configuration)
 static int refuse_twice(struct ph_session *session, const struct ph_named_line *line,
                         const char *id, uint64_t hash)
 {
-    if (line->hash == hash || session->place.partial) /* then the hash is not the first line's */
+    if (line->hash == hash || line->hash == PH_ONLY_NAMED) /* the first one was doubtful */
         return 0;
     return ph_session_error(session, NULL, PH_EREFUSED, "%s: %s", id, said_twice);
 }
@@ -594,9 +594,8 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
         }
         /* The missing file may have set its variables. As an old line it changes no child that the
          * hub knows, and for the next run it was never applied. */
-        bool doubtful = session->place.partial && before != hash;
-        uint64_t kept = before > PH_APPLIED_GONE ? before : PH_ONLY_NAMED;
-        note(configuration, line, hub, id, doubtful ? kept : hash);
+        bool doubtful = session->follows_gap && before != hash;
+        note(configuration, line, hub, id, doubtful ? PH_ONLY_NAMED : hash);
         before = doubtful ? hash : before;
         /* A new hub waits for an edited line (prepare_hub). A lock may hold the edit before it. */
         bool awaited =

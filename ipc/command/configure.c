@@ -142,7 +142,6 @@ static int look(struct ph_configure *configure, const struct ph_script *script,
             ph_configure_warn_of_order(script, &configure->sink.sink);
         pass.run.checks_values = !hubs; /* in files that only a variable names */
         code = ph_run_look(&pass.run, script);
-        configure->place.partial = pass.run.lacks_file;
         configure->sink.quiet = false;
         if (hubs && code != canceled)
             fatal = hubs->create(hubs->arg);

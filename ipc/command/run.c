@@ -535,6 +535,7 @@ static int run_statement(struct ph_run *run, struct place *place,
         return fail(run, place, &statement->words[0], PH_ENOTFOUND,
                     "not run, since the last `use` has failed");
     struct ph_path_words words = ph_path_words(row, statement);
+    run->client->follows_gap = run->lacks_file;
     int code = ph_run_exit_code(
         run->client->run(run->client, place->script, &words.statement, run->form, &place->sink));
     ph_path_words_fini(&words);

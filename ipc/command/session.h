@@ -67,7 +67,6 @@ struct ph_session_place {
     bool configuration;             /* the statements are the node's configuration */
     bool looks;                     /* its first pass (configuration.h) */
     bool again;                     /* the configuration has run before */
-    bool partial;                   /* it runs although an included file could not be read */
     bool force;                     /* of struct ph_reload */
     bool attached;                  /* the statements come from another process */
     bool reads; /* only commands with PH_COMMAND_READS, and no values of env. variables */
@@ -98,6 +97,7 @@ struct ph_session {
     char coming[PH_NAME_MAX + 1];
     /* In the first pass: do the children of the statement have just its line, as it was applied? */
     enum { PH_SAME_UNKNOWN, PH_SAME_ALL, PH_SAME_NOT } same;
+    bool follows_gap;              /* as in struct ph_client */
     struct ph_hub_lines hub_lines; /* of this pass, if the configuration has run before */
     struct ph_own_lock {
         char hub[PH_NAME_MAX + 1], name[PH_NAME_MAX + 1];

@@ -84,6 +84,27 @@ expect_code 0 attach reload
 eventually have_started 4
 expect 'app 4' tail -n +4 "$DIR/starts"
 
+# A child that has begun without the include gets its values later.
+end
+rm "$DIR/state/hub-default.journal"
+mv "$DIR/site" "$DIR/site.away"
+begin
+started 'app 4' 'new 1' 'v 1'
+mv "$DIR/site.away" "$DIR/site"
+expect_code 0 attach reload
+eventually have_started 4
+expect 'v 2' tail -n +4 "$DIR/starts"
+
+# An include that an earlier line writes is not missing.
+end
+rm "$DIR/site"
+{
+    echo "start writer restart=temporary alive=0 wait=exit if_exists=replace -- sh -c 'echo let V 2 >$DIR/site'"
+    with_include "$(line app 5)" "$(line new 1)"
+} >"$conf"
+begin
+eventually grep -qx 'app 5' "$DIR/starts"
+
 # A list that cannot be read is named.
 end
 rm "$DIR/state/configuration"
