@@ -73,25 +73,38 @@ void ph_key_list_unite(struct ph_key_list *list, const struct ph_allowed *allowe
         ph_key_list_add(list, &added);
 }
 
+/* Under each name that the key has here: another node may know it by another one. */
+static int revoke_known(struct ph_keys *keys, const struct ph_key *key)
+{
+    int changed = 0;
+    for (size_t i = 0; i < keys->list.count; i++) {
+        struct ph_allowed *known = &keys->list.all[i];
+        if (known->revoked || !is_same(&known->key, key))
+            continue;
+        known->revoked = known->unsaved = true;
+        changed = 1;
+    }
+    keys->version += (unsigned)changed;
+    return changed;
+}
+
 /* Revoking wins over allowing, whichever comes first: see keys.h. */
 static int set_locked(struct ph_keys *keys, const struct ph_allowed *wanted, struct ph_error *error)
 {
     struct ph_allowed *known = find(keys, &wanted->key);
+    if (known && wanted->revoked)
+        return revoke_known(keys, &wanted->key);
     if (known && strcmp(known->name, wanted->name) != 0)
         return ph_error_set(error, PH_EREFUSED, "that key is the one of '%s' already", known->name);
-    if (known && known->revoked && !wanted->revoked)
+    if (known && known->revoked)
         return ph_error_set(error, PH_EREFUSED,
                             "that key of '%s' was revoked for good: give the node a new one",
                             known->name);
-    if (known && known->revoked == wanted->revoked)
+    if (known)
         return 0;
-    if (!known && keys->list.count >= PH_KEYS_MAX)
+    if (keys->list.count >= PH_KEYS_MAX)
         return ph_error_set(error, PH_ELIMIT, "there are %d keys already", PH_KEYS_MAX);
     keys->version++;
-    if (known) {
-        known->revoked = known->unsaved = true;
-        return 1;
-    }
     struct ph_allowed added = *wanted;
     added.unsaved = true;
     ph_key_list_add(&keys->list, &added);

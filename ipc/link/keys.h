@@ -69,7 +69,7 @@ bool ph_keys_is_denied(int rc);
 /* ---- The list -------------------------------------------------------------------------------- */
 
 /* Allows a key for a name, or revokes it. Returns 1 if that is news, 0 if not, PH_EREFUSED if the
- * key was revoked or belongs to another name, PH_ELIMIT. Call ph_keys_save afterwards. */
+ * key to allow was revoked or belongs to another name, PH_ELIMIT. Call ph_keys_save afterwards. */
 PH_MUST_CHECK int ph_keys_set(struct ph_keys *, const char *name, const struct ph_key *,
                               bool revoked, struct ph_error *);
 /* Creates a key pair for a node of that name, and allows it. The invitation has all that the node

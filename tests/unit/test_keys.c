@@ -199,6 +199,28 @@ static void lists_agree_in_any_order(void **state)
     }
 }
 
+/* Nodes may have been given one key under different names before they linked. */
+static void revocation_holds_under_another_name(void **state)
+{
+    struct ph_error error = {0};
+    struct ph_keys *first = open_new(*state, "n1"), *second = open_new(*state, "n2");
+    struct ph_key key = some_key(3);
+    struct ph_text list = PH_TEXT_INIT;
+    char name[PH_NAME_MAX + 1];
+    assert_int_equal(ph_keys_set(first, "n3", &key, true, &error), 1);
+    assert_int_equal(ph_keys_set(second, "node3", &key, false, &error), 1);
+    ph_keys_pack(first, &list);
+    assert_int_equal(ph_keys_merge(second, list.data, list.length), 1);
+    assert_int_equal(ph_keys_merge(second, list.data, list.length), 0);
+    assert_int_equal(ph_keys_save(second, &error), 0);
+    ph_keys_close(second);
+    assert_int_equal(ph_keys_open(inside(*state, "n2"), "n2", &second, &error), 0);
+    assert_false(ph_keys_name_of(second, &key, name));
+    ph_text_fini(&list);
+    ph_keys_close(first);
+    ph_keys_close(second);
+}
+
 /* What was allowed and revoked is in the files, and a reload takes what somebody edited there; a
  * line that is wrong is named, and changes nothing. */
 static void files_are_the_list(void **state)
@@ -402,6 +424,7 @@ int main(void)
         KEYS_TEST(keys_are_made_once_and_kept_secret),
         KEYS_TEST(invitation_makes_two_nodes_known_to_each_other),
         KEYS_TEST(lists_agree_in_any_order),
+        KEYS_TEST(revocation_holds_under_another_name),
         KEYS_TEST(files_are_the_list),
         KEYS_TEST(blanks_in_a_line_do_not_count),
         KEYS_TEST(files_may_come_from_any_editor),
