@@ -116,16 +116,17 @@ static void keep_strategy(struct ph_hub_options *options, const struct ph_hub_op
     options->dynamic_window_ms = before->dynamic_window_ms;
 }
 
-/* Are answers of members missing that the agreed strategy needs for a lease? Under a rule nothing
+/* Are answers of members missing that the agreed strategy needs for a lease? Nothing
  * is waited for once all have answered, so that a side without a quorum stops. */
 static bool lacks_answers(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_hub_options *agreed = &hub->shared->agreed;
-    bool rule = ph_rule_applies(agreed);
     unsigned answering = count_answering(cluster);
-    if (rule)
-        return answering < cluster->in_view && answering < ph_rule_needed(hub, agreed, answering);
+    if (answering >= cluster->in_view)
+        return false;
+    if (ph_rule_applies(agreed))
+        return answering < ph_rule_needed(hub, agreed, answering);
     return agreed->partition == PH_PARTITION_MAJORITY && answering <= cluster->quorum_max / 2;
 }
 
