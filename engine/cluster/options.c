@@ -116,8 +116,8 @@ static void keep_strategy(struct ph_hub_options *options, const struct ph_hub_op
     options->dynamic_window_ms = before->dynamic_window_ms;
 }
 
-/* Are answers of members missing that the agreed strategy needs for a lease? Nothing
- * is waited for once all have answered, so that a side without a quorum stops. */
+/* Are answers of members missing that the agreed strategy needs for a lease? Nothing is waited for
+ * once all have answered, so that a side without a quorum stops. */
 static bool lacks_answers(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;

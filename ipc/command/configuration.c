@@ -468,9 +468,8 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
     twalk_r(configuration->lines, drop_unseen, NULL);
     twalk_r(configuration->lines, name_new, &any_new);
     pthread_mutex_unlock(&configuration->lock);
-    if (any_new && configuration->path)
-        (void)!ph_configuration_save(configuration,
-                                     session->node); /* a failure is told at the end of the run */
+    if (any_new && configuration->path) /* a failure is told at the end of the run */
+        (void)!ph_configuration_save(configuration, session->node);
     if (configuration->compares)
         ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
     ph_changes_say_kept(&configuration->changes, session);

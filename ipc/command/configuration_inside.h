@@ -39,7 +39,7 @@ struct ph_named_line {
 struct ph_configuration {
     char *path; /* path of the saved list, or NULL */
     bool loaded;
-    int unread; /* why that has failed, until it is said */
+    int unread; /* the error of loading it, until that is said */
     pthread_mutex_t lock;
     char *file;  /* the configuration itself, or NULL; `lock` guards it */
     void *lines; /* tree (tsearch) of the lines; `lock` guards it, and only the run changes it */
@@ -90,7 +90,7 @@ static inline bool ph_line_is_in_hub(const struct ph_named_line *line, const cha
 
 /* 0 or -errno. Only if it has a `path`. */
 PH_MUST_CHECK int ph_configuration_save(struct ph_configuration *, struct ph_node *);
-/* At the end of a run, also without one. */
+/* The same at the end of a run, also without a `path`. A failure is a warning. */
 void ph_configuration_save_or_say(struct ph_configuration *, struct ph_session *);
 
 /* Stops the children of the lines that are `dropped`, unless another node names them, and waits for
