@@ -289,7 +289,7 @@ static int source_file(struct ph_run *run, struct place *place, const struct ph_
         code = ph_run_text(run, path, ph_text_str(&text), text.length);
         run->depth--;
     } else {
-        run->lacks_file = true;
+        run->lacks_file |= !run->tries;
         code = fail(run, place, word, rc, "%s: %s", ph_shown(path, strlen(path)).text,
                     ph_error_text(rc));
     }
@@ -311,7 +311,7 @@ static int source_run(struct ph_run *run, struct place *place, const struct ph_a
     int rc = ph_includes_find(&includes, place->script, path, &error);
     if (rc < 0) {
         ph_includes_fini(&includes);
-        run->lacks_file = true;
+        run->lacks_file |= !run->tries;
         return note_unread(run, fail(run, place, path, rc, "%s", error.error.text));
     }
     for (size_t i = 0; i < includes.count && !run->exited; i++) {
@@ -593,17 +593,16 @@ static int run_all(struct ph_run *run, struct place *place, const struct ph_scri
     int first = 0;
     for (size_t i = 0; i < ph_script_count(script) && !run->exited; i++) {
         const struct ph_statement *statement = ph_script_at(script, i);
-        bool lacked_hub = run->lacks_hub, lacked_file = run->lacks_file;
-        bool checked_values = run->checks_values;
+        bool lacked_hub = run->lacks_hub, checked_values = run->checks_values, tried = run->tries;
         run->checks_values &= !statement->tolerated; /* for a file that it sources */
+        run->tries |= statement->tolerated;
         int code = is_canceled(run) ? EXIT_INTERRUPTED : run_or_pass(run, place, statement);
         run->checks_values = checked_values;
+        run->tries = tried;
         if (code == EXIT_INTERRUPTED)
             return code;
-        if (statement->tolerated) { /* also in a file that it sources */
+        if (statement->tolerated) /* also a `use` in a file that it sources */
             run->lacks_hub &= lacked_hub;
-            run->lacks_file &= lacked_file;
-        }
         if (code == 0 || statement->tolerated)
             continue;
         first = first ? first : code;

@@ -26,6 +26,7 @@ struct ph_run {
     bool caret;      /* show the line of an error with a caret below it: errors go to a terminal */
     bool exited;     /* `exit` was run: the program ends with exit_code */
     bool lacks_hub;  /* a `use` has failed, and the script goes on */
+    bool tries;      /* the statement has `try`, or the `source` that leads to it */
     bool lacks_file; /* a `source` without `try` could not read one */
     bool exit_given; /* exit_code was an argument of `exit` */
     int exit_code;   /* exit code of the first failure so far */

@@ -121,6 +121,15 @@ chmod 0 "$DIR/apps/a"
 expect "" on apps reload
 chmod 700 "$DIR"/apps/{a,foreign}
 
+# A file that `try` may miss holds back no edit in the next one.
+mkdir "$DIR/tried.d"
+ln -s nothing "$DIR/tried.d/a.conf"
+echo 'start t module=echo' >"$DIR/tried.d/b.conf"
+echo 'try source tried.d/*.conf' >"$DIR/tried.conf"
+node tried -c "$DIR/tried.conf"
+echo 'start t module=counter' >"$DIR/tried.d/b.conf"
+expect_code 0 on tried reload 'wait child t module = counter'
+
 # A line counts for other nodes once its file is read, also while an earlier one waits.
 : >"$DIR/slow.conf"
 node slow -c "$DIR/slow.conf"
