@@ -564,7 +564,8 @@ void ph_cluster_agree(struct ph_hub *hub)
     ph_cluster_review_meeting(hub);
     ph_orders_review(hub);
     note_same_view(hub);
-    bool released = all_released(hub), same_view = needs_same_view(hub), agreed = true;
+    bool awaits = ph_options_await_majority(hub);
+    bool released = all_released(hub), same_view = needs_same_view(hub), agreed = !awaits;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         released &= !member->info.in_view || has_answered(hub, member, same_view);
@@ -575,7 +576,7 @@ void ph_cluster_agree(struct ph_hub *hub)
     cluster->released = released;
     cluster->agreed = agreed;
     bool gave = cluster->titles.gives;
-    ph_titles_settle(hub, released && ph_quorum_settle(hub));
+    ph_titles_settle(hub, released && !awaits && ph_quorum_settle(hub));
     if (cluster->titles.gives && !gave && cluster->journal.on)
         ph_moves_hold_no_longer(cluster); /* see ph_titles_allow_moves */
     if (agreed && !before)

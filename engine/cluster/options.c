@@ -41,6 +41,7 @@ struct ph_shared_options {
     bool was_stored, unsaved;
     uint64_t saved_call; /* number of the journal write with the last record */
     uint16_t from; /* member that the agreed options came from; its `partition` may have to wait */
+    uint64_t joined_ms;       /* since when it waits with that member in the view, or 0 */
     bool has[PH_MEMBERS_MAX]; /* members that are known to have these options */
     /* Session in which the refusal of a member was reported, so that it is reported once. */
     uint64_t refused[PH_MEMBERS_MAX];
@@ -116,18 +117,22 @@ static void keep_strategy(struct ph_hub_options *options, const struct ph_hub_op
     options->dynamic_window_ms = before->dynamic_window_ms;
 }
 
-/* Are answers of members missing that the agreed strategy needs for a lease? Nothing is waited for
- * once all have answered, so that a side without a quorum stops. */
+/* Are answers of members missing that the agreed strategy needs for a lease? Once all have
+ * answered, a side without a quorum has to stop. But a majority first gets `dead-after` to gather:
+ * the nodes of a hub link one after the other, and which of them vote is not known yet. */
 static bool lacks_answers(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    const struct ph_hub_options *agreed = &hub->shared->agreed;
+    const struct ph_shared_options *shared = hub->shared;
     unsigned answering = count_answering(cluster);
-    if (answering >= cluster->in_view)
+    bool lacks_some = answering < cluster->in_view;
+    if (ph_rule_applies(&shared->agreed))
+        return lacks_some && answering < ph_rule_needed(hub, &shared->agreed, answering);
+    if (shared->agreed.partition != PH_PARTITION_MAJORITY)
         return false;
-    if (ph_rule_applies(agreed))
-        return answering < ph_rule_needed(hub, agreed, answering);
-    return agreed->partition == PH_PARTITION_MAJORITY && answering <= cluster->quorum_max / 2;
+    bool too_few = answering <= cluster->quorum_max / 2;
+    bool gathers = !shared->joined_ms || hub->now_ms < shared->joined_ms + cluster->dead_after_ms;
+    return gathers ? lacks_some || too_few : lacks_some && too_few;
 }
 
 /* A new partition strategy from nodes outside of the view must wait until this node has joined
@@ -189,10 +194,21 @@ void ph_options_review(struct ph_hub *hub)
         if (shared->record.version.clock == PH_CLOCK_OF_ONE)
             shared->record.version.clock = PH_CLOCK_OF_SEVERAL;
     }
-    if (is_in_effect(hub) || partition_waits(hub))
+    if (is_in_effect(hub))
+        return;
+    if (!shared->joined_ms && hub->cluster->members[shared->from]->info.in_view)
+        shared->joined_ms = hub->now_ms;
+    if (partition_waits(hub))
         return;
     take_effect(hub);
     ph_cluster_publish(hub);
+}
+
+bool ph_options_await_majority(const struct ph_hub *hub)
+{
+    const struct ph_shared_options *shared = hub->shared;
+    return shared && shared->agreed.partition == PH_PARTITION_MAJORITY && !is_in_effect(hub) &&
+           hub->cluster->members[shared->from]->info.in_view;
 }
 
 /* Reviews what depends on options, but is otherwise only checked when something else changes. */
@@ -351,6 +367,7 @@ static void agree(struct ph_hub *hub, const struct ph_hub_options *options, uint
     struct ph_shared_options *shared = hub->shared;
     shared->agreed = *options;
     shared->from = from;
+    shared->joined_ms = 0;
     shared->unsaved = true;
     shared->changed = shared->record.version;
     memset(shared->has, 0, sizeof shared->has);

@@ -416,6 +416,16 @@ static void become_guest(struct ph_hub *hub)
     fill_settled(cluster);
 }
 
+/* Has a fenced voter of this hub only met the new nodes of the view first? Then the size grows here
+ * just the same, and this node is no guest of one that runs nothing. */
+static bool has_only_grown(const struct ph_hub *hub, const struct ph_member *member)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return member->counted && (member->flags & PH_HEARTBEAT_FENCED) && !hub->fenced &&
+           hub->options.majority_track_max && member->quorum.clock == cluster->quorum_clock &&
+           member->quorum.size <= ph_quorum_voters(cluster);
+}
+
 /* Adopts the size of a former or present member, if it is newer. That of a member with the same
  * view counts at once. That of another node counts only if it is larger and the node stays silent,
  * since the larger size is the safe one. */
@@ -425,7 +435,8 @@ static void learn_from(struct ph_hub *hub, const struct ph_member *member, bool 
     bool with_us = member->info.in_view && (anew || member->view == cluster->view);
     bool larger = member->quorum.size > cluster->quorum_max;
     bool written = member->quorum.clock > cluster->quorum_clock;
-    if (!is_newer(member->quorum, own_size(cluster)))
+    if (!is_newer(member->quorum, own_size(cluster)) ||
+        (with_us && anew && has_only_grown(hub, member)))
         return;
     if (with_us ? larger || knows_who_resigned(cluster, member->quorum.clock)
                 : larger && hub->now_ms >= silent_ms(cluster, member)) {

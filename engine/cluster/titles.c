@@ -240,7 +240,8 @@ void ph_titles_review(struct ph_hub *hub, bool has_quorum)
     struct ph_titles *titles = &cluster->titles;
     if (cluster->journal.restoring)
         return;
-    bool applied = titles->apply;
+    bool applied = titles->apply, switches = by_majority(hub) && titles->other_strategy;
+    titles->other_strategy = !by_majority(hub);
     titles->apply = do_apply(hub);
     if (applied && !titles->apply && titles->held < titles->count)
         ph_cluster_scan(hub);
@@ -254,7 +255,11 @@ void ph_titles_review(struct ph_hub *hub, bool has_quorum)
             titles->trustees -= titles->trustees > 1;
         }
     }
-    if (ph_titles_needed(cluster) && has_quorum && !has_trustees(cluster) && may_give_up(hub)) {
+    /* A guest that has just adopted the strategy has run nothing by a title, so it needs no fence.
+     */
+    bool is_free = switches && cluster->quorum.guest_ms;
+    if (ph_titles_needed(cluster) && has_quorum && !has_trustees(cluster) &&
+        (is_free || may_give_up(hub))) {
         titles->held = 0;
         titles->lacked_ms = hub->now_ms;
     }

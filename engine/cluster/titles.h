@@ -45,9 +45,10 @@ struct ph_titles {
     uint64_t waited_ms;   /* last event of ph_titles_report_wait */
     unsigned flags;       /* for heartbeats */
     bool apply;
-    bool gives;      /* the settled size is on the disk */
-    bool unrecorded; /* the journal was written without titles, so all are held */
-    bool reported;   /* an event has said that children wait */
+    bool other_strategy; /* at the last review it was not partition=majority */
+    bool gives;          /* the settled size is on the disk */
+    bool unrecorded;     /* the journal was written without titles, so all are held */
+    bool reported;       /* an event has said that children wait */
     uint32_t numbers[PH_TITLES_MAX];
 };
 

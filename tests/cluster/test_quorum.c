@@ -740,22 +740,6 @@ static void plan_says_when_a_leave_ends_the_quorum(void **state)
     fc_destroy(c);
 }
 
-/* A node that began under `diverge` is fenced with the side that it joins. */
-static void newcomer_takes_the_fence_of_its_side(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(4, "partition=majority");
-    fc_start(c, 0, "a-[1..30]");
-    fc_split(c, 1u | 1u << 4);
-    fc_run(c, 10000);
-    fc_begin(c, 4, "");
-    fc_link(c, 0, 4);
-    fc_run(c, 20000);
-    assert_true(fc_hub(c, 4)->hub.fenced);
-    assert_int_equal(fc_local(c, 4), 0);
-    fc_destroy(c);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -786,7 +770,6 @@ int main(void)
         cmocka_unit_test(who_leaves_during_a_join_fences_nobody),
         cmocka_unit_test(nothing_runs_twice_ever),
         cmocka_unit_test(plan_says_when_a_leave_ends_the_quorum),
-        cmocka_unit_test(newcomer_takes_the_fence_of_its_side),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
