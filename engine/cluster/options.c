@@ -365,9 +365,10 @@ static int read_options(const struct ph_hub *hub, const struct ph_option_record 
 static void agree(struct ph_hub *hub, const struct ph_hub_options *options, uint16_t from)
 {
     struct ph_shared_options *shared = hub->shared;
+    if (options->partition != shared->agreed.partition)
+        shared->joined_ms = 0;
     shared->agreed = *options;
     shared->from = from;
-    shared->joined_ms = 0;
     shared->unsaved = true;
     shared->changed = shared->record.version;
     memset(shared->has, 0, sizeof shared->has);

@@ -37,6 +37,25 @@ static void newcomer_takes_the_fence_of_its_side(void **state)
     fc_destroy(c);
 }
 
+/* Changes of other options do not put that fence off. */
+static void other_options_give_no_more_time(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = join_a_fenced_side(NULL);
+    for (unsigned rate = 1; rate <= 6; rate++) {
+        struct ph_text line = PH_TEXT_INIT;
+        struct ph_op *op;
+        struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_OPTIONS, &op);
+        ph_text_printf(&line, "move.rate=%u\n", rate);
+        event->options.said = line.data;
+        fc_post_event(&fc_hub(c, 0)->hub, event);
+        fc_run(c, 1000);
+        assert_int_equal(fc_hub(c, NEW)->hub.options.move_rate, rate);
+    }
+    assert_true(fc_hub(c, NEW)->hub.fenced);
+    fc_destroy(c);
+}
+
 /* Its own children go on if the rest of the hub links a moment later. */
 static void newcomer_gives_a_majority_time_to_gather(void **state)
 {
@@ -127,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(newcomer_takes_the_fence_of_its_side),
+        cmocka_unit_test(other_options_give_no_more_time),
         cmocka_unit_test(newcomer_gives_a_majority_time_to_gather),
         cmocka_unit_test(newcomer_is_not_fenced_by_a_sound_hub),
         cmocka_unit_test(size_of_a_restarted_member_fences_nobody),
