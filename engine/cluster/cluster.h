@@ -22,7 +22,7 @@
  *   view.c, decide.c       which members should form this side of the hub
  *   membership.c           the view, its changes, and agreement on who starts what
  *   meet.c, held_orders.c  a starting node waits until it has met the others
- *   quorum.c               the quorum size, and who votes; quorum_record.c: that in the journal
+ *   quorum*.c              the quorum size, its votes, larger hubs to join, and that in the journal
  *   quorum_rule.c          the nodes that count for quorum_static.c and quorum_dynamic.c
  *   outsiders.c            children that a side may run which has yet to join
  *   titles.c               which of several hubs of one name may start a child

@@ -121,7 +121,7 @@ struct ph_member {
     uint64_t dropped_ms;
     uint64_t change_seq; /* of the record that it has joined or left the view */
 
-    /* By quorum.c, quorum_record.c: its part in the quorum, see quorum.h. */
+    /* By quorum.c, quorum_hubs.c, quorum_record.c: its part in the quorum, see quorum.h. */
     struct ph_quorum_size quorum; /* the quorum size that it announces */
     /* Generation in which it belongs to the larger hub that this node is joining; 0: none. */
     uint64_t hub_generation;

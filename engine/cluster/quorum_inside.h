@@ -71,4 +71,27 @@ static inline bool may_return(const struct ph_member *member)
     return (member->flags & PH_HEARTBEAT_KEEPS) || !member->quorum.size;
 }
 
+/* The time from which on the member counts as dead. It is never taken for dead earlier, because the
+ * result may be that children here are stopped. */
+static inline uint64_t silent_ms(const struct ph_cluster *cluster, const struct ph_member *member)
+{
+    return member->gone ? 0 : member->heard_ms + cluster->dead_after_ms;
+}
+
+/* Until its first heartbeat a member is assumed to have a journal if this node has one. */
+static inline bool has_journal(const struct ph_cluster *cluster, const struct ph_member *member)
+{
+    return member->quorum.size ? (member->flags & PH_HEARTBEAT_KEEPS) != 0 : cluster->journal.on;
+}
+
+/* quorum_votes.c: does another voter of the view run children? */
+bool ph_quorum_others_run(const struct ph_hub *);
+
+/* quorum_hubs.c, in the order in which ph_quorum_learn calls them */
+void ph_quorum_note_taken_in(struct ph_cluster *);
+void ph_quorum_learn_of_strangers(struct ph_hub *);
+void ph_quorum_remember_lost(struct ph_hub *);
+/* This node waits for no hub any more. */
+void ph_quorum_forget_hubs(struct ph_cluster *);
+
 #endif

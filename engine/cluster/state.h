@@ -101,7 +101,7 @@ struct ph_cluster {
     uint64_t fence_token, fences; /* lock of the fence at the gate; number of fences so far */
     uint64_t fences_told;         /* that number when the handlers were told last */
 
-    /* By quorum.c, quorum_record.c, quorum_rule.c, resign.c: */
+    /* By quorum.c, quorum_hubs.c, quorum_record.c, quorum_rule.c, resign.c: */
     uint64_t quorum_max, quorum_clock;
     struct ph_quorum_change quorum;
 
