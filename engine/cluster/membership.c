@@ -564,7 +564,7 @@ void ph_cluster_agree(struct ph_hub *hub)
     ph_cluster_review_meeting(hub);
     ph_orders_review(hub);
     note_same_view(hub);
-    bool awaits = ph_options_await_majority(hub);
+    bool awaits = cluster->awaits_majority;
     bool released = all_released(hub), same_view = needs_same_view(hub), agreed = !awaits;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];

@@ -111,10 +111,21 @@ static bool is_in_effect(const struct ph_hub *hub)
 static void keep_strategy(struct ph_hub_options *options, const struct ph_hub_options *before)
 {
     options->partition = before->partition;
+    options->majority_initial_size = before->majority_initial_size;
     options->static_size = before->static_size;
     options->static_startup_confirm = before->static_startup_confirm;
     options->dynamic_percent = before->dynamic_percent;
     options->dynamic_window_ms = before->dynamic_window_ms;
+}
+
+/* Are so many nodes a majority by the agreed options? majority.initial_size counts the nodes of the
+ * hub that it comes from, so these must not fill its seats. */
+static bool are_enough(const struct ph_hub *hub, unsigned nodes)
+{
+    uint64_t size = hub->cluster->quorum_max;
+    return nodes > size / 2 &&
+           size == ph_quorum_size_by(hub->cluster, hub->options.majority_initial_size,
+                                     hub->shared->agreed.majority_initial_size);
 }
 
 /* Are answers of members missing that the agreed strategy needs for a lease? Once all have
@@ -130,21 +141,30 @@ static bool lacks_answers(const struct ph_hub *hub)
         return lacks_some && answering < ph_rule_needed(hub, &shared->agreed, answering);
     if (shared->agreed.partition != PH_PARTITION_MAJORITY)
         return false;
-    bool too_few = answering <= cluster->quorum_max / 2;
+    bool too_few = !are_enough(hub, answering);
     bool gathers = !shared->joined_ms || hub->now_ms < shared->joined_ms + cluster->dead_after_ms;
     return gathers ? lacks_some || too_few : lacks_some && too_few;
 }
 
-/* A new partition strategy from nodes outside of the view must wait until this node has joined
- * them, or they are silent. Otherwise this side would stop all its children for lack of a quorum,
- * or run all of them without a fence. */
+/* Does this side run, and has it a majority of its own by the agreed options? It is then a hub that
+ * was founded separately, and only the rules for those (quorum.h) keep it apart from the other. */
+static bool has_own_majority(const struct ph_hub *hub)
+{
+    unsigned answering = count_answering(hub->cluster);
+    return hub->shared->agreed.partition == PH_PARTITION_MAJORITY && !hub->fenced &&
+           answering == hub->cluster->in_view && are_enough(hub, answering);
+}
+
+/* Any other new partition strategy from nodes outside of the view must wait until this node has
+ * joined them, or they are silent. Otherwise this side would stop all its children for lack of a
+ * quorum, or run all of them without a fence. */
 static bool partition_waits(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *from = cluster ? cluster->members[hub->shared->from] : NULL;
     if (!from || from->info.self || hub->now_ms >= from->heard_ms + cluster->lease_ms)
         return false;
-    return !from->info.in_view || lacks_answers(hub);
+    return from->info.in_view ? lacks_answers(hub) : !has_own_majority(hub);
 }
 
 /* Sets the timer while an option, a request or a refused member waits. */
@@ -180,8 +200,8 @@ static void take_effect(struct ph_hub *hub)
     if (hub->options.partition != before.partition)
         ph_rule_forget_absent(cluster);
     cluster->options_hash = ph_options_hash(&shared->agreed);
-    ph_quorum_take_first(cluster, before.majority_initial_size,
-                         shared->agreed.majority_initial_size);
+    cluster->awaits_majority = keeps && shared->agreed.partition == PH_PARTITION_MAJORITY;
+    ph_quorum_take_first(cluster, before.majority_initial_size, hub->options.majority_initial_size);
 }
 
 void ph_options_review(struct ph_hub *hub)
@@ -202,13 +222,6 @@ void ph_options_review(struct ph_hub *hub)
         return;
     take_effect(hub);
     ph_cluster_publish(hub);
-}
-
-bool ph_options_await_majority(const struct ph_hub *hub)
-{
-    const struct ph_shared_options *shared = hub->shared;
-    return shared && shared->agreed.partition == PH_PARTITION_MAJORITY && !is_in_effect(hub) &&
-           hub->cluster->members[shared->from]->info.in_view;
 }
 
 /* Reviews what depends on options, but is otherwise only checked when something else changes. */

@@ -49,9 +49,6 @@ void ph_options_refuse(struct ph_hub *, struct ph_member *, bool asks);
 /* Members may have changed: applies a waiting `partition` option, before quorum and fence are
  * checked. */
 void ph_options_review(struct ph_hub *);
-/* Has this node joined nodes with partition=majority, which is not in effect here yet? It keeps its
- * children then, but starts no others, which may run on another side, and stays a guest. */
-bool ph_options_await_majority(const struct ph_hub *);
 
 /* ---- The journal ----------------------------------------------------------------------------- */
 

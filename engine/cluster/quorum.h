@@ -110,7 +110,8 @@ void ph_quorum_learn(struct ph_hub *, bool anew);
 /* May the nodes of `keep` become the view? A node that joins a larger hub waits until a node of
  * that hub has accepted it. Otherwise it would be alone in a view of all of them, without a quorum,
  * and a lock at the gate may delay the others for long. `shared`: a member has that view already.
- * That ends the wait, too, or two nodes that join at once could wait for each other. */
+ * That ends the wait, too, or two nodes that join at once could wait for each other. A node with
+ * children also waits a while for a hub that would have no quorum even with it. */
 bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep, bool shared);
 /* No node outside of the view has a lease: if all members know the size, it is settled, and true
  * is returned. */

@@ -127,6 +127,27 @@ static bool is_everyone(const struct ph_cluster *cluster, const bool *keep)
     return true;
 }
 
+/* Would the view only fence this side, because the nodes that join are too few of a hub without a
+ * quorum? The rest of it may link a moment later, so it gets dead-after for that. */
+static bool lets_gather(const struct ph_hub *hub, const bool *keep)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t nodes = 1, size = 0, since_ms = PH_NEVER;
+    if (hub->fenced || (!hub->snapshot.children && cluster->in_view == 1))
+        return false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        nodes += keep[slot];
+        if (!keep[slot] || !is_our_hub(cluster, member))
+            continue;
+        if (!(member->flags & PH_HEARTBEAT_FENCED))
+            return false;
+        size = member->quorum.size > size ? member->quorum.size : size;
+        since_ms = member->connected_ms < since_ms ? member->connected_ms : since_ms;
+    }
+    return nodes < majority_of(size) && hub->now_ms < since_ms + cluster->dead_after_ms;
+}
+
 /* This node waits if one of the nodes that join belongs to a larger hub and has not accepted it
  * yet, or if a node of that hub is missing. It waits no longer once any node of the hub has
  * accepted it. */
@@ -147,7 +168,8 @@ bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep, bool shared)
         yet |= !in && (above || (ours && !waits_itself(member)));
     }
     lost &= !is_everyone(cluster, keep);
-    cluster->quorum.waits = grows && (yet || lost) && !taken_in && by_majority(hub);
+    bool waits = ((yet || lost) && !taken_in) || (!shared && lets_gather(hub, keep));
+    cluster->quorum.waits = grows && waits && by_majority(hub);
     return !cluster->quorum.waits;
 }
 

@@ -38,6 +38,9 @@ struct ph_cluster {
     struct ph_directory *directory;
     uint64_t generation; /* this hub's run on this node */
     uint64_t options_hash, dead_after_ms;
+    /* partition=majority is agreed, but not in effect here yet. This node keeps its children, but
+     * starts no others, which may run on another side, and stays a guest. */
+    bool awaits_majority;
     uint64_t next_token; /* last number given out, see ph_cluster_number */
 
     /* By times.c: */

@@ -245,8 +245,13 @@ void ph_titles_review(struct ph_hub *hub, bool has_quorum)
     titles->apply = do_apply(hub);
     if (applied && !titles->apply && titles->held < titles->count)
         ph_cluster_scan(hub);
-    if (titles->unrecorded || (!applied && !hub->fenced && hub->was_whole))
+    /* Titles that have come with the strategy are those of another hub. */
+    bool untitled = !applied && !hub->fenced && hub->was_whole;
+    bool takes = untitled && !switches && !cluster->awaits_majority;
+    if (titles->unrecorded || takes)
         ph_titles_take_all(hub);
+    else if (untitled)
+        appoint(cluster, true);
     titles->unrecorded = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];

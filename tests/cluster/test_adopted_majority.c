@@ -1,5 +1,5 @@
 /* A node that began under `diverge` joins nodes with partition=majority. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_quorum.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,12 +8,17 @@
 
 #include "engine/base/prng.h"
 
-enum { NEW = 4, ROUNDS = 300 };
+enum { NEW = 4, ROUNDS = 300 / FC_STRIDE };
+
+/* A lone node has a majority by the first, so it switches at once. The second waits for its join.
+ */
+static char at_once[] = "partition=majority";
+static char at_the_join[] = "partition=majority majority.initial_size=3";
 
 /* Node 0 is cut off from its hub of four, and the newcomer reaches only that one. */
-static struct fake_cluster *join_a_fenced_side(const char *own_children)
+static struct fake_cluster *join_a_fenced_side(const char *options, const char *own_children)
 {
-    struct fake_cluster *c = fc_create_settled(4, "partition=majority");
+    struct fake_cluster *c = fc_create_settled(4, options);
     fc_start(c, 0, "a-[1..30]");
     fc_split(c, 1u | 1u << NEW);
     fc_run(c, 10000);
@@ -27,8 +32,7 @@ static struct fake_cluster *join_a_fenced_side(const char *own_children)
 /* It is fenced with that side, and until then starts none of the children that run on the other. */
 static void newcomer_takes_the_fence_of_its_side(void **state)
 {
-    (void)state;
-    struct fake_cluster *c = join_a_fenced_side(NULL);
+    struct fake_cluster *c = join_a_fenced_side(*state, NULL);
     for (unsigned ms = 0; ms < 20000; ms += 10) {
         fc_run(c, 10);
         assert_int_equal(fc_local(c, NEW), 0);
@@ -37,11 +41,10 @@ static void newcomer_takes_the_fence_of_its_side(void **state)
     fc_destroy(c);
 }
 
-/* Changes of other options do not put that fence off. */
+/* Its own children put that fence off for a while, and changes of other options no further. */
 static void other_options_give_no_more_time(void **state)
 {
-    (void)state;
-    struct fake_cluster *c = join_a_fenced_side(NULL);
+    struct fake_cluster *c = join_a_fenced_side(*state, "b-[1..10]");
     for (unsigned rate = 1; rate <= 6; rate++) {
         struct ph_text line = PH_TEXT_INIT;
         struct ph_op *op;
@@ -59,8 +62,7 @@ static void other_options_give_no_more_time(void **state)
 /* Its own children go on if the rest of the hub links a moment later. */
 static void newcomer_gives_a_majority_time_to_gather(void **state)
 {
-    (void)state;
-    struct fake_cluster *c = join_a_fenced_side("b-[1..10]");
+    struct fake_cluster *c = join_a_fenced_side(*state, "b-[1..10]");
     fc_run(c, 500);
     fc_heal(c);
     for (unsigned node = 1; node < NEW; node++)
@@ -68,6 +70,24 @@ static void newcomer_gives_a_majority_time_to_gather(void **state)
     fc_settle(c);
     assert_int_equal(fc_hub(c, NEW)->hub.options.partition, PH_PARTITION_MAJORITY);
     assert_int_equal(fc_hub(c, NEW)->hub.cluster->fences, 0);
+    fc_destroy(c);
+}
+
+/* With it, further newcomers that give it a quorum would start the children of the hub. */
+static void waiting_newcomer_takes_no_title(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(4, at_the_join);
+    fc_start(c, 0, "a-[1..10]");
+    fc_begin(c, NEW, "");
+    fc_link(c, 0, NEW);
+    fc_run(c, 100);
+    fc_split(c, 1u << NEW);
+    fc_run(c, 5000);
+    const struct ph_hub *hub = &fc_hub(c, NEW)->hub;
+    assert_int_equal(hub->options.partition, PH_PARTITION_MAJORITY);
+    assert_int_equal(hub->cluster->titles.count, 1);
+    assert_int_equal(hub->cluster->titles.held, 0);
     fc_destroy(c);
 }
 
@@ -145,9 +165,13 @@ static void size_of_a_restarted_member_fences_nobody(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(newcomer_takes_the_fence_of_its_side),
-        cmocka_unit_test(other_options_give_no_more_time),
-        cmocka_unit_test(newcomer_gives_a_majority_time_to_gather),
+        cmocka_unit_test_prestate(newcomer_takes_the_fence_of_its_side, at_once),
+        cmocka_unit_test_prestate(newcomer_takes_the_fence_of_its_side, at_the_join),
+        cmocka_unit_test_prestate(other_options_give_no_more_time, at_once),
+        cmocka_unit_test_prestate(other_options_give_no_more_time, at_the_join),
+        cmocka_unit_test_prestate(newcomer_gives_a_majority_time_to_gather, at_once),
+        cmocka_unit_test_prestate(newcomer_gives_a_majority_time_to_gather, at_the_join),
+        cmocka_unit_test(waiting_newcomer_takes_no_title),
         cmocka_unit_test(newcomer_is_not_fenced_by_a_sound_hub),
         cmocka_unit_test(size_of_a_restarted_member_fences_nobody),
     };
