@@ -55,7 +55,7 @@ struct ph_ended_line ph_ended_line_find(const struct ph_hub *, const char *id, s
 /* Writes it for all nodes, unless the hub has one (want.c). */
 void ph_cluster_restore_line(struct ph_hub *, const char *id, size_t length,
                              const struct ph_spec *);
-/* Drops it on all nodes (want.c). False: there was none. */
+/* Drops it on all nodes (want.c); the child must not be wanted. False: there was none. */
 bool ph_cluster_forget_line(struct ph_hub *, const char *id, size_t length);
 
 #endif

@@ -84,11 +84,6 @@ void ph_cluster_restore_line(struct ph_hub *hub, const char *id, size_t length,
         (void)write_line(hub, id, length, (struct ph_line_to_keep){.line = line});
 }
 
-bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
-{
-    return hub->cluster && write_line(hub, id, length, (struct ph_line_to_keep){0});
-}
-
 void ph_cluster_want(struct ph_hub *hub, struct ph_entry *entry, struct ph_spec *spec,
                      uint64_t setting)
 {
@@ -149,6 +144,18 @@ void ph_cluster_withdraw(struct ph_hub *hub, struct ph_entry *entry)
         want_none_at(hub, entry, ph_version_lifted(clock + 1, entry->first ? 0 : rare->replaced));
     else
         ph_cluster_want_no_more(hub, entry);
+}
+
+/* A node that knows no other one could not ask whether their files name the child. So its stop is
+ * turned into one that takes back only its own starts, and spares those of a hub that it joins. */
+bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
+{
+    if (!hub->cluster || !write_line(hub, id, length, (struct ph_line_to_keep){0}))
+        return false;
+    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    if (hub->cluster->count == 1 && entry && entry->clock)
+        want_none_at(hub, entry, ph_version_lifted(entry->clock + 1, 0));
+    return true;
 }
 
 void ph_cluster_pin(struct ph_hub *hub, struct ph_entry *entry, uint64_t pin)

@@ -349,6 +349,8 @@ static void refuse_unknown(struct ph_hub *hub, struct ph_job *job, const char *i
     if (node)
         snprintf(why, sizeof why, "is being stopped on %s: start it there, or when it has ended",
                  node);
+    else if (ph_ended_line_find(hub, id, length).runs)
+        snprintf(why, sizeof why, "has ended on another node: `reload` a file that names it first");
     ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, node ? PH_ESTOPPING : PH_ENOTFOUND, why);
 }
 

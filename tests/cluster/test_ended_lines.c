@@ -365,6 +365,47 @@ static void dropped_line_leaves_nothing(void **state)
     assert_string_equal(running_args(c), "2");
 }
 
+/* A node that began alone with the hub's file runs x, too, and then drops that line. */
+static void line_dropped_before_a_first_join_spares_the_hub(void **state)
+{
+    enum { NEW = NODES };
+    struct fake_cluster *c = *state;
+    struct ph_op *op;
+    apply(c, 0, "configured=yes", 0);
+    int owner = fc_where(c, "x");
+    c->expects = 0;
+    fc_begin(c, NEW, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, NEW), "x", "configured=yes"), 5000), 0);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, NEW), "x"), 5000), 0);
+    struct ph_event *forget = fake_event(fc_hub(c, NEW), PH_EVENT_FORGET, &op);
+    forget->target.ids = fake_ids("x");
+    fake_submit(fc_hub(c, NEW), forget);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 5000), 0);
+    uint64_t starts = fc_starts(c);
+    fc_link_all(c);
+    fc_run(c, 5000);
+    assert_int_equal(fc_where(c, "x"), owner);
+    assert_int_equal(fc_starts(c), starts);
+    fc_assert_listed_everywhere(c, "x");
+}
+
+/* Only the node where it ran has its spec, so the others say how to get it. */
+static void start_elsewhere_points_to_the_file(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *op;
+    apply(c, 0, LINE("args=1"), 0);
+    stop_child(c);
+    fc_kill(c, 0, false);
+    fc_settle(c);
+    struct ph_event *start = fake_event(fc_hub(c, 2), PH_EVENT_START, &op);
+    start->start.ids = fake_ids("x");
+    fake_submit(fc_hub(c, 2), start);
+    assert_int_equal(fc_wait(c, op, 5000), PH_ENOTFOUND);
+    assert_non_null(strstr(fc_failure(op), "`reload`"));
+}
+
 #define LINES_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -387,6 +428,8 @@ int main(void)
         LINES_TEST(old_file_starts_nothing),
         LINES_TEST(newer_line_ends_the_memory_of_others),
         LINES_TEST(dropped_line_leaves_nothing),
+        LINES_TEST(line_dropped_before_a_first_join_spares_the_hub),
+        LINES_TEST(start_elsewhere_points_to_the_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
