@@ -218,6 +218,14 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
     int rc = check_drain(hub, event, &member, &why);
     struct ph_op *op = event->op;
     event->op = NULL;
+    bool is_news =
+        event->place.on || (!rc && ph_drain_holds_rcu(hub->directory, event->place.node));
+    if (!rc && !is_news && hub->cluster->in_view == 1) {
+        /* It would undo a drain of the hub that this node joins. */
+        if (op)
+            ph_job_answer_when_durable(hub, PH_EVENT_DRAIN, op);
+        return;
+    }
     struct ph_entry *entry = rc ? NULL : setting_of(hub, event->place.node);
     if (!entry) {
         rc = rc ? rc : ph_tombstones_explain_full(hub, &why);
@@ -226,7 +234,6 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
     }
     bool overdue =
         event->place.on && !event->place.deadline_ms && ph_entry_setting(entry) == PH_DRAIN_OVERDUE;
-    bool is_news = event->place.on || ph_drain_holds_rcu(hub->directory, event->place.node);
     if (!overdue) /* also if it is no news here: a drain may be on its way from another node */
         ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
     if (is_news)

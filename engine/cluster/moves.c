@@ -65,10 +65,23 @@ bool ph_moves_waiting(const struct ph_hub *hub)
 
 /* ---- `migrations pause`, `resume`, `cancel`, `retry` and `abort` ----------------------------- */
 
+static uint64_t written_order(const struct ph_hub *hub)
+{
+    const struct ph_entry *entry =
+        ph_directory_find_rcu(hub->directory, PH_MOVES_SETTING, sizeof PH_MOVES_SETTING - 1);
+    return entry ? ph_entry_setting(entry) : PH_MOVES_RESUME;
+}
+
 void ph_cluster_on_moves(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_op *op = event->op;
     event->op = NULL;
+    if (hub->cluster && hub->cluster->in_view == 1 && written_order(hub) == event->place.order) {
+        /* Written again, it would undo an order of the hub that this node joins. */
+        ph_op_same(op, NULL);
+        ph_job_answer_when_durable(hub, PH_EVENT_MOVES, op);
+        return;
+    }
     struct ph_entry *entry = hub->cluster ? ph_directory_make(hub->directory, PH_MOVES_SETTING,
                                                               sizeof PH_MOVES_SETTING - 1)
                                           : NULL;
@@ -89,9 +102,7 @@ void ph_moves_note_order(struct ph_hub *hub)
 {
     static const char *const names[] = {"moves_resumed", "moves_paused", "moves_canceled"};
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_entry *entry =
-        ph_directory_find_rcu(hub->directory, PH_MOVES_SETTING, sizeof PH_MOVES_SETTING - 1);
-    uint64_t setting = entry ? ph_entry_setting(entry) : 0;
+    uint64_t setting = written_order(hub);
     enum ph_moves_order order = (enum ph_moves_order)(setting > PH_MOVES_CANCEL ? 0 : setting);
     if (order == cluster->moves.order)
         return;

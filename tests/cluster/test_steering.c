@@ -340,6 +340,29 @@ static void abort_leaves_a_child_alone_that_has_just_arrived(void **state)
     fc_destroy(c);
 }
 
+/* They change nothing on a node that is alone, so they do not count when it joins. */
+static void idle_undrain_and_resume_undo_nothing(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(3, "", "a-[1..30]");
+    fc_split(c, 1u << THIRD);
+    fc_run(c, 5000);
+    assert_int_equal(fc_wait(c, fc_drain(c, SOURCE, "n2", true), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_moves(c, SOURCE, PH_MOVES_PAUSE), 5000), 0);
+    uint64_t entries = ph_directory_entries(c->nodes[THIRD]->directory);
+    assert_int_equal(fc_wait(c, fc_drain(c, THIRD, "n2", false), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_moves(c, THIRD, PH_MOVES_RESUME), 5000), 0);
+    fc_run(c, 100);
+    assert_int_equal(ph_directory_entries(c->nodes[THIRD]->directory), entries);
+    fc_heal(c);
+    fc_run(c, 5000);
+    for (unsigned node = 0; node < 3; node++) {
+        assert_int_equal(fc_hub(c, node)->hub.cluster->moves.order, PH_MOVES_PAUSE);
+        assert_true(ph_drain_holds_rcu(c->nodes[node]->directory, "n2"));
+    }
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +383,7 @@ int main(void)
         cmocka_unit_test(forgotten_standby_ends_in_the_next_session),
         cmocka_unit_test(target_lists_the_moves_off_a_restarted_node),
         cmocka_unit_test(abort_leaves_a_child_alone_that_has_just_arrived),
+        cmocka_unit_test(idle_undrain_and_resume_undo_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

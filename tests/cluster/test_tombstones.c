@@ -94,13 +94,13 @@ static void full_directory_names_the_absent_node(void **state)
     fc_start(c, 0, "old");
     c->nodes[0]->directory->entries = 2 * (uint64_t)PH_CHILDREN_MAX;
     assert_refused(c, fake_start(fc_hub(c, 0), "new", ""), "the directory is full");
+    assert_refused(c, fc_drain(c, 0, "n2", true), "the directory is full");
     lose(c, 2);
     fc_run(c, 5000);
     lose(c, 1);
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "old"), 1000), 0);
     fc_run(c, PURGED_MS);
     assert_refused(c, fake_start(fc_hub(c, 0), "new", ""), told);
-    assert_refused(c, fc_drain(c, 0, "n2", false), told);
     reset_quorum(c);
     fc_run(c, 5000);
     fc_start(c, 0, "new");
