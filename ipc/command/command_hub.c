@@ -10,6 +10,7 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/node/host.h"
+#include "engine/node/host_status.h"
 #include "engine/node/node.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/subject.h"
@@ -33,6 +34,7 @@ static int say_status(struct ph_session *session, const struct ph_status *status
     const uint64_t *by_state = status->by_state;
     struct ph_quorum quorum = ph_hub_quorum(session->hub);
     struct ph_hub_options now, wanted;
+    uint64_t version;
     struct ph_text taken = PH_TEXT_INIT; /* options that differ from this node's configuration */
     ph_hub_options_now(hub, &now, &wanted);
     ph_hub_options_differ(&now, &wanted, &taken);
@@ -78,6 +80,7 @@ static int say_status(struct ph_session *session, const struct ph_status *status
         PH_NUMBER("conflicts", UINT, status->conflicts),
         PH_STR("options_taken", taken.data),
         PH_WIDE("replicated", BOOL, ph_subjects_have_replicas(hub)),
+        PH_WIDE("meeting", BOOL, ph_host_is_to_meet(ph_host_of(session->hub), &version)),
         {.text = NULL},
     };
     int rc = ph_session_object(session, "status", values);

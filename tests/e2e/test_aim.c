@@ -1,10 +1,12 @@
 /* What the console does is what the operator has seen and meant: the hub, the row, the whole line.
  */
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,10 +16,11 @@
 #include "tests/lib/vt.h"
 #include "tui/terminal/line.h"
 
+static const char *const usual[] = {"TERM=xterm-256color", "LANG=C.UTF-8", "HOME=/nonexistent",
+                                    NULL};
+
 static int set_up(void **state)
 {
-    static const char *const usual[] = {"TERM=xterm-256color", "LANG=C.UTF-8", "HOME=/nonexistent",
-                                        NULL};
     static const char *const embedded[] = {"--name", "n1", "--hub", "a", "--hub", "b", NULL};
     struct vt *vt = malloc(sizeof *vt);
     vt_start(vt, 24, 80, usual, embedded);
@@ -245,6 +248,29 @@ static void replacement_during_a_pause_is_told(void **state)
     assert_true(vt_shows(vt, "PAUSED"));
 }
 
+/* `stop all` selects after the meeting, so the count of a node that is still alone is none. The
+ * seed is a port that takes connections, and never answers. */
+static void question_waits_for_the_meeting(void **state)
+{
+    struct vt *vt = *state;
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t length = sizeof address;
+    char seed[40];
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, length), 0);
+    assert_int_equal(listen(fd, 1), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &length), 0);
+    snprintf(seed, sizeof seed, "tcp://127.0.0.1:%u", ntohs(address.sin_port));
+    vt_stop(vt);
+    vt_start(vt, 24, 80, usual,
+             (const char *const[]){"--name", "n1", "--listen", "tcp://127.0.0.1:*", "--join", seed,
+                                   "--dead-after", "10m", NULL});
+    vt_await(vt, "LIVE");
+    vt_send(vt, ":stop all\r\t\r\t");
+    vt_await(vt, "has not met the others yet)");
+    close(fd);
+}
+
 #define IN_CONSOLE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -264,6 +290,7 @@ int main(void)
         IN_CONSOLE(tag_all_renews_a_long_list),
         IN_CONSOLE(replacement_behind_the_prompt_is_told),
         IN_CONSOLE(replacement_during_a_pause_is_told),
+        IN_CONSOLE(question_waits_for_the_meeting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,9 +48,17 @@ static uint64_t count_of(const struct ph_question *question, const struct ph_mod
     return nodes && !nodes->code ? sum_of(model, "children") : question->children;
 }
 
+/* The command would select its children after the meeting, so a count before it says nothing. */
+static bool awaits_meeting(const struct ph_question *question, const struct ph_model *model)
+{
+    return has_children(question) && !question->children && ph_json_bool(present(model), "meeting");
+}
+
 /* Consent waits for the figures that decide whether a number has to be typed. */
 static bool is_counting(const struct ph_question *question, const struct ph_model *model)
 {
+    if (awaits_meeting(question, model))
+        return true;
     if (model->data[PH_SLOT_QUESTION])
         return false;
     if (leaves(question))
@@ -120,6 +128,8 @@ static void put_reach(const struct ph_question *question, const struct ph_model 
     const struct ph_data *data = model->data[PH_SLOT_QUESTION];
     if (ends_node(question)) {
         put_end(question, model, out);
+    } else if (awaits_meeting(question, model)) {
+        ph_text_put(out, "It works on ... (this node has not met the others yet)");
     } else if (data && data->code) {
         ph_text_printf(out, "Its effect is not known: %s", ph_text_str(&data->error));
     } else if (plan_of(model)) {
