@@ -433,6 +433,36 @@ static void losses_are_summed_for_each_file(void **state)
     ph_text_fini(&wanted);
 }
 
+/* Output that is lost takes no old file with it. */
+static void failed_writes_rotate_nothing(void **state)
+{
+    struct logged logged;
+    struct rlimit before;
+    begin(&logged, *state, 4, 1);
+    put(&logged, "one\n");
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+    setrlimit(RLIMIT_FSIZE, &(struct rlimit){0, before.rlim_max});
+    put(&logged, "two\nsix\nten\n");
+    setrlimit(RLIMIT_FSIZE, &before);
+    assert_string_equal(take(&logged, 1), "one\n");
+    end(&logged);
+}
+
+/* A lack of descriptors stands for one of inodes. */
+static void file_keeps_its_name_without_a_next_one(void **state)
+{
+    struct logged logged;
+    struct rlimit before;
+    begin(&logged, *state, 4, 5);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, before.rlim_max});
+    put(&logged, "one\ntwo\nsix\n");
+    setrlimit(RLIMIT_NOFILE, &before);
+    assert_int_equal(logged.failures, 1);
+    assert_string_equal(take(&logged, 0), "one\ntwo\nsix\n");
+    end(&logged);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -453,6 +483,8 @@ int main(void)
         TEST(endless_lines_are_cut),
         TEST(links_are_not_rotated),
         TEST(losses_are_summed_for_each_file),
+        TEST(failed_writes_rotate_nothing),
+        TEST(file_keeps_its_name_without_a_next_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

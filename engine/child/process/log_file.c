@@ -200,6 +200,14 @@ static uint64_t free_number(const struct ph_log_file *log)
     return log->keep;
 }
 
+/* No new file could be made, as on a disk without inodes. The child's next start needs one. */
+static bool take_name_back(const struct ph_log_file *log)
+{
+    char older[PATH_MAX];
+    name_older(log, 1, older);
+    return log->keep && access(log->path, F_OK) < 0 && rename(older, log->path) == 0;
+}
+
 /* Renames FILE.2 to FILE.3, FILE.1 to FILE.2 and FILE to FILE.1. The oldest file is replaced. */
 static void shift_files(struct ph_log_file *log)
 {
@@ -219,7 +227,7 @@ static void shift_files(struct ph_log_file *log)
     if (rc < 0)
         fail(log, &log->stuck, "rotate", -rc);
     else if ((rc = open_again(log)) < 0)
-        fail(log, &log->stale, "rotate", -rc);
+        fail(log, take_name_back(log) ? &log->stuck : &log->stale, "rotate", -rc);
 }
 
 /* Children that share the file may have different threads, and renames of two would replace a full
@@ -292,6 +300,8 @@ void ph_log_file_write(struct ph_log_file *log, const char *bytes, size_t length
     while (length > 0 && log->fd >= 0) {
         size_t now = fitting(log, bytes, length);
         write_all(log, bytes, now);
+        if (now > 0 && log->broken)
+            return; /* the file is not full, and a rotation would only drop an old one */
         bytes += now;
         length -= now;
         if (length > 0)
