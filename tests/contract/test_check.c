@@ -279,7 +279,7 @@ static void http_status_decides(void **state)
     static const char *const fine[] = {"HTTP/1.1 200 OK\r\n\r\n", "HTTP/1.0 302 Found\r\n\r\n"};
     struct place place;
     char key[96];
-    int listener = bind_port("check=http://127.0.0.1:%u/health?full", key);
+    int listener = bind_port("check=http://127.0.0.1:%u/health?full#top", key);
     assert_int_equal(listen(listener, BACKLOG), 0);
     place_init(&place, *state);
     LAUNCH(&place, key, "check.every=1ms", "check.timeout=20s", "--", "sleep", "1000");
@@ -425,6 +425,44 @@ static void command_that_hangs_is_ended(void **state)
     assert_true(eventually(pid_is_gone, &pid, SOON_MS));
 }
 
+struct asked {
+    struct ph_probe probe;
+    enum ph_probe_answer answer;
+    bool done;
+};
+
+static void note_answer(struct ph_probe *probe, enum ph_probe_answer answer, const char *why)
+{
+    struct asked *asked = ph_container_of(probe, struct asked, probe);
+    (void)why;
+    asked->answer = answer;
+    asked->done = true;
+}
+
+/* The reset arrives before the probe has seen that it is connected. */
+static void connection_that_is_reset_was_taken(void **state)
+{
+    struct ph_loop loop;
+    struct asked asked = {.done = false};
+    const struct linger reset = {.l_onoff = 1};
+    char target[96];
+    (void)state;
+    int listener = bind_port("tcp://127.0.0.1:%u", target);
+    assert_int_equal(listen(listener, BACKLOG), 0);
+    assert_int_equal(ph_loop_init(&loop), 0);
+    ph_probe_init(&asked.probe, &loop, note_answer);
+    ph_probe_ask(&asked.probe, target, SOON_MS);
+    int fd = accept(listener, NULL, NULL);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset), 0);
+    close(fd);
+    while (!asked.done)
+        ph_loop_turn(&loop, SOON_MS);
+    assert_int_equal(asked.answer, PH_PROBE_WELL);
+    ph_probe_close(&asked.probe);
+    ph_loop_fini(&loop);
+    close(listener);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +481,7 @@ int main(void)
         TEST(last_line_of_a_long_output_is_the_reason),
         TEST(command_has_the_variables_of_the_file),
         TEST(command_that_hangs_is_ended),
+        TEST(connection_that_is_reset_was_taken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,15 +154,17 @@ static void answer_ready(struct ph_source *source, uint32_t events)
     }
 }
 
-/* Sends the request at once, because it fits into the buffer of a new socket. */
+/* Sends the request at once, because it fits into the buffer of a new socket. A fragment is not
+ * for the server. */
 static void request(struct ph_probe_connection *connection, const char *path)
 {
     struct ph_text text = PH_TEXT_INIT;
     const char *host = connection->probe->target + sizeof "http://" - 1;
     ph_text_printf(&text,
-                   "GET %s HTTP/1.1\r\nHost: %.*s\r\nUser-Agent: prochub\r\nAccept: */*\r\n"
+                   "GET %.*s HTTP/1.1\r\nHost: %.*s\r\nUser-Agent: prochub\r\nAccept: */*\r\n"
                    "Connection: close\r\n\r\n",
-                   *path ? path : "/", (int)(path - host), host);
+                   *path ? (int)strcspn(path, "#") : 1, *path ? path : "/", (int)(path - host),
+                   host);
     ssize_t sent = send(connection->source.fd, text.data, text.length, MSG_NOSIGNAL);
     int error = sent < 0 ? errno : EMSGSIZE;
     bool whole = sent == (ssize_t)text.length;
@@ -189,6 +191,12 @@ static bool is_alone(int fd)
            here_length == there_length && memcmp(&here, &there, here_length) == 0;
 }
 
+/* These errors come only after the server has taken the connection. */
+static bool was_taken(int error)
+{
+    return error == ECONNRESET || error == EPIPE;
+}
+
 static void connected(struct ph_source *source, uint32_t events)
 {
     struct ph_probe_connection *connection =
@@ -200,9 +208,10 @@ static void connected(struct ph_source *source, uint32_t events)
     (void)events;
     if (getsockopt(source->fd, SOL_SOCKET, SO_ERROR, &error, &length) < 0)
         error = errno;
-    if (error || is_alone(source->fd))
+    bool http = ph_endpoint_parse_http(connection->probe->target, &endpoint, &path) == 0;
+    if (error ? http || !was_taken(error) : is_alone(source->fd))
         fail(connection, error ? error : ECONNREFUSED);
-    else if (ph_endpoint_parse_http(connection->probe->target, &endpoint, &path) == 0)
+    else if (http)
         request(connection, path);
     else
         finish(connection, PH_PROBE_WELL, "");
@@ -222,7 +231,7 @@ static int begin(struct ph_probe_connection *connection)
     int error =
         connect(fd, (const struct sockaddr *)&endpoint.address, endpoint.length) < 0 ? errno : 0;
     int rc = ph_loop_add(probe->loop, &connection->source, fd, EPOLLOUT);
-    return rc < 0 || error == EINPROGRESS ? rc : -error;
+    return rc < 0 || error == EINPROGRESS || was_taken(error) ? rc : -error;
 }
 
 void ph_probe_init(struct ph_probe *probe, struct ph_loop *loop,
