@@ -442,8 +442,7 @@ static bool read_part(const char **text, char name[PH_NAME_MAX + 1], struct ph_k
     return good;
 }
 
-static int make_files(const char *directory, const struct ph_key *secret, const struct ph_key *open,
-                      struct ph_error *error)
+static int make_directory(const char *directory, struct ph_error *error)
 {
     struct ph_text path = path_of(directory, "node.key"), allowed = path_of(directory, "allowed");
     int rc = 0;
@@ -455,10 +454,6 @@ static int make_files(const char *directory, const struct ph_key *secret, const 
     else if ((mkdir(directory, 0700) < 0 && errno != EEXIST) ||
              (mkdir(allowed.data, 0755) < 0 && errno != EEXIST))
         rc = ph_error_set(error, -errno, "%s: %s", directory, strerror(errno));
-    if (rc == 0)
-        rc = write_key(directory, "node.pub", open, 0644, error);
-    if (rc == 0) /* last, since it is what a directory with keys is known by */
-        rc = write_key(directory, "node.key", secret, 0600, error);
     ph_text_fini(&allowed);
     ph_text_fini(&path);
     return rc;
@@ -478,10 +473,14 @@ int ph_keys_generate(const char *directory, const char *invitation, struct ph_er
                             "`prochub invite NAME` has printed");
     if (invitation)
         crypto_scalarmult_base(open.bytes, secret.bytes);
-    int rc = make_files(directory, &secret, &open, error);
+    int rc = make_directory(directory, error);
     snprintf(file, sizeof file, "allowed/%s.pub", host);
     if (rc == 0 && invitation)
         rc = write_key(directory, file, &theirs, 0644, error);
+    if (rc == 0)
+        rc = write_key(directory, "node.pub", &open, 0644, error);
+    if (rc == 0) /* last, since it is what a directory with keys is known by */
+        rc = write_key(directory, "node.key", &secret, 0600, error);
     sodium_memzero(&secret, sizeof secret);
     return rc;
 }

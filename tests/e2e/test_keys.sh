@@ -19,6 +19,7 @@ endpoint_of()
 }
 
 : >empty.conf
+"$PROCHUB" keygen unseen >/dev/full 2>/dev/null && fail "the key was not printed"
 "$PROCHUB" keygen k1 >/dev/null || fail "keygen"
 node n1 --keys k1 --listen "$ANY" -c empty.conf
 N1_AT=$(endpoint_of n1)

@@ -154,7 +154,13 @@ static void invitation_makes_two_nodes_known_to_each_other(void **state)
     ph_keys_own(host, &secret, &open);
     assert_true(ph_keys_candidate(guest, "", 0, &theirs));
     assert_memory_equal(&open, &theirs, sizeof open);
-    assert_false(ph_keys_candidate(guest, "", 1, &theirs)); /* never its own */
+    assert_false(ph_keys_candidate(guest, "", 1, &theirs));    /* never its own */
+    assert_int_equal(mkdir(inside(*state, "again"), 0700), 0); /* a failure leaves no node.key */
+    assert_int_equal(mkdir(inside(*state, "again/allowed"), 0700), 0);
+    assert_int_equal(mkdir(inside(*state, "again/allowed/n1.pub"), 0700), 0);
+    assert_int_not_equal(ph_keys_generate(inside(*state, "again"), invitation, &error), 0);
+    assert_int_equal(rmdir(inside(*state, "again/allowed/n1.pub")), 0);
+    assert_int_equal(ph_keys_generate(inside(*state, "again"), invitation, &error), 0);
     invitation[20] = '%';
     assert_int_equal(ph_keys_generate(inside(*state, "n3"), invitation, &error), PH_EUSAGE);
     ph_keys_close(guest);

@@ -22,7 +22,8 @@ int ph_keygen_main(int argc, char **argv, struct ph_error *error)
         return ph_error_set(error, PH_EUSAGE, "prochub keygen [DIR [INVITATION]]");
     char key[PH_PUBLIC_KEY_SIZE];
     int rc = ph_keygen(directory, argc > 2 ? argv[2] : NULL, key, error);
-    if (rc == 0 && puts(key) < 0)
-        return ph_error_set(error, PH_EFAILED, "nobody reads the output");
+    if (rc == 0 && (puts(key) < 0 || fflush(stdout) != 0))
+        return ph_error_set(error, PH_EFAILED, "the key cannot be printed: it is in %s/node.pub",
+                            directory);
     return rc;
 }
