@@ -254,6 +254,7 @@ ph_e2e(script)
 ph_e2e(verbs)
 ph_e2e(sockets)
 ph_e2e(state)
+ph_e2e(full_disk)
 ph_e2e(state_copy)
 ph_e2e(start)
 

@@ -274,6 +274,12 @@ static void await_renewal(struct ph_journal *journal)
     journal->past_noted = 0;
 }
 
+static void retry_later(struct ph_hub *hub)
+{
+    await_renewal(journal_of(hub));
+    ph_wheel_add(&hub->wheel, &journal_of(hub)->retry.timer, hub->now_ms + RETRY_MS);
+}
+
 /* Handles a fault of the disk. */
 static void fail(struct ph_hub *hub, const char *why)
 {
@@ -282,8 +288,7 @@ static void fail(struct ph_hub *hub, const char *why)
         ph_hub_record(hub, "journal_failed", "", 0,
                       "%s; what is wanted from now on is lost with this node", why);
     journal->refilling = false;
-    await_renewal(journal);
-    ph_wheel_add(&hub->wheel, &journal->retry.timer, hub->now_ms + RETRY_MS);
+    retry_later(hub);
 }
 
 /* The new journal has replaced the old one, and contains what the disk lacked. */
@@ -690,7 +695,7 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         cluster->in_view > 1 && (ph_members_rcu(hub)->owners.count > 0 || goes_on_alone(hub));
     if (!journal->on)
         return true;
-    if (journal->failed)
+    if (journal->failed && !goes_on_alone(hub))
         return !tries_a_last_time(hub);
     if (heirs && cluster->push.acked < cluster->push.queued)
         return false;
@@ -706,10 +711,13 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         journal->renewing = false;
         empty(hub);
         write_options(hub, PH_JOURNAL_APPEND); /* keeps the options of this node's configuration */
+        if (journal->failed)
+            retry_later(hub);
     } else if (!journal->emptied) {
         probe_at_end(hub);
     }
-    return journal->done == journal->calls && (journal->emptied || !has_unwritten(hub));
+    return journal->failed ||
+           (journal->done == journal->calls && (journal->emptied || !has_unwritten(hub)));
 }
 
 bool ph_journal_stays(const struct ph_hub *hub)

@@ -116,6 +116,8 @@ void ph_journal_work(struct ph_hub *); /* does one slice */
  * keeps it. Returns true when that is on the disk. */
 bool ph_journal_has_ended(struct ph_hub *);
 bool ph_journal_stays(const struct ph_hub *);
+/* Does it lack changes because the disk has failed? Also for a hub without a cluster half. */
+bool ph_journal_disk_fails(const struct ph_hub *);
 /* The leave is called off: a journal that was emptied for it is written again. */
 void ph_journal_refill(struct ph_hub *);
 /* The hub has left its cluster and forgotten the intents: new ones belong to another cluster. */

@@ -55,3 +55,8 @@ const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_po
         return NULL;
     return "done, but neither on this node's disk nor on another node: see event journal_failed";
 }
+
+bool ph_journal_disk_fails(const struct ph_hub *hub)
+{
+    return hub->cluster && hub->cluster->journal.failed && !hub->cluster->journal.refilling;
+}

@@ -87,7 +87,7 @@ enum ph_journal_verb {
     PH_JOURNAL_RENEW,   /* begin a new file */
     PH_JOURNAL_COPY,    /* append a record to the new file only */
     PH_JOURNAL_REPLACE, /* replace the old file by the new one */
-    PH_JOURNAL_EMPTY,   /* remove everything that was written so far */
+    PH_JOURNAL_EMPTY,   /* remove everything that was written so far; a file also after a fault */
     PH_JOURNAL_LOOK,    /* fail if the file was removed; writes nothing */
 };
 

@@ -7,6 +7,7 @@
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/journal.h"
 
 enum { SNAPSHOTS_PER_GRACE = 32 };
 
@@ -16,6 +17,7 @@ struct ph_snapshot {
     uint64_t members; /* version of the list of members */
     bool stopped;     /* the hub has ended, which its status does not show */
     bool to_meet;     /* see ph_host_is_to_meet */
+    bool disk_fails;  /* see ph_host_disk_fails */
     struct rcu_head rcu;
     struct ph_snapshot *next; /* next one to be freed with it */
 };
@@ -48,7 +50,7 @@ static bool is_news(struct ph_host *host, const struct ph_snapshot *next)
         atomic_load_explicit(&host->snapshot, memory_order_relaxed);
     const struct ph_status *old = snapshot ? &snapshot->status : NULL, *now = &next->status;
     return !old || snapshot->members != next->members || snapshot->stopped != next->stopped ||
-           snapshot->to_meet != next->to_meet ||
+           snapshot->to_meet != next->to_meet || snapshot->disk_fails != next->disk_fails ||
            memcmp(old->by_state, now->by_state, sizeof now->by_state) != 0 ||
            old->children != now->children || old->local != now->local || old->nodes != now->nodes ||
            old->migrating != now->migrating || old->settled != now->settled ||
@@ -70,6 +72,7 @@ bool ph_host_publish(struct ph_host *host)
     snapshot->members = members ? members->version : 0;
     snapshot->stopped = host->hub.stopped;
     snapshot->to_meet = ph_cluster_is_to_meet(&host->hub) && !host->hub.stopping;
+    snapshot->disk_fails = ph_journal_disk_fails(&host->hub);
     if (!is_news(host, snapshot)) {
         ph_free(snapshot);
         return false;
@@ -117,6 +120,14 @@ bool ph_host_is_to_meet(struct ph_host *host, uint64_t *version)
     *version = snapshot->status.version;
     ph_rcu_exit();
     return to_meet;
+}
+
+bool ph_host_disk_fails(struct ph_host *host)
+{
+    ph_rcu_enter();
+    bool fails = ph_rcu_load(&host->snapshot)->disk_fails;
+    ph_rcu_exit();
+    return fails;
 }
 
 static uint64_t version_of(const struct ph_host *host_const)

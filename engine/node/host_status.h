@@ -15,5 +15,7 @@ void ph_host_free_snapshots(struct ph_host *);
 /* Any thread: has the hub yet to meet the other nodes, and to learn their children? `version` is
  * that of the snapshot which says so. */
 bool ph_host_is_to_meet(struct ph_host *, uint64_t *version);
+/* Any thread: does its journal lack changes because the disk has failed? */
+bool ph_host_disk_fails(struct ph_host *);
 
 #endif

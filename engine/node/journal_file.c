@@ -330,6 +330,17 @@ static void remove_new(const struct ph_journal_file *file)
     ph_free(path);
 }
 
+/* Gives a renewal up. On a full disk its file has taken all the room that there was. */
+static void drop_new(struct ph_journal_file *file)
+{
+    if (file->new_fd < 0)
+        return;
+    if (base_of(file->path) == file->base)
+        remove_new(file);
+    close(file->new_fd);
+    file->new_fd = -1;
+}
+
 int ph_journal_file_open(struct ph_journal_file *file, const char *path,
                          const struct ph_journal_reader *reader, struct ph_error *error)
 {
@@ -356,8 +367,7 @@ void ph_journal_file_close(struct ph_journal_file *file)
 {
     if (file->fd >= 0)
         close(file->fd);
-    if (file->new_fd >= 0)
-        close(file->new_fd);
+    drop_new(file);
     ph_free(file->path);
     *file = (struct ph_journal_file){.fd = -1, .new_fd = -1};
 }
@@ -429,15 +439,16 @@ static int replace(struct ph_journal_file *file)
     return rc;
 }
 
+/* Cutting needs no room, so it is tried after a fault, too, unless the file has been moved away. */
 static int empty(struct ph_journal_file *file)
 {
     bool may_lack_magic = is_resized(file);
-    if (file->new_fd >= 0)
-        close(file->new_fd);
-    file->new_fd = -1;
+    drop_new(file);
     file->bytes = sizeof magic;
     file->unsynced = true;
     file->emptyings++;
+    if (file->fault && file->fault != -ENOENT && ftruncate(file->fd, 0) == 0)
+        (void)fdatasync(file->fd);
     if (file->fault)
         return file->fault;
     if (may_lack_magic)
@@ -455,8 +466,8 @@ static int check_place(struct ph_journal_file *file)
     return file->fault;
 }
 
-int ph_journal_file_call(struct ph_journal_file *file, enum ph_journal_verb verb,
-                         const struct ph_text *record)
+static int carry_out(struct ph_journal_file *file, enum ph_journal_verb verb,
+                     const struct ph_text *record)
 {
     switch (verb) {
     case PH_JOURNAL_APPEND:
@@ -473,6 +484,15 @@ int ph_journal_file_call(struct ph_journal_file *file, enum ph_journal_verb verb
         return check_place(file);
     }
     return -EINVAL;
+}
+
+int ph_journal_file_call(struct ph_journal_file *file, enum ph_journal_verb verb,
+                         const struct ph_text *record)
+{
+    int rc = carry_out(file, verb, record);
+    if (rc)
+        drop_new(file);
+    return rc;
 }
 
 int ph_journal_file_sync(struct ph_journal_file *file)

@@ -99,6 +99,8 @@ static void do_call(struct call *call, struct ph_journal_writer **touched)
     /* Otherwise the hub is told of the error first. */
     if (call->verb == PH_JOURNAL_RENEW && !writer->answer.code)
         writer->failed = false;
+    if (writer->failed && call->verb == PH_JOURNAL_EMPTY && !writer->storage)
+        (void)call_file(writer, call); /* the hub awaits a renewal, and no answer */
     if (writer->failed)
         return;
     writer->answer.done = call->mark;

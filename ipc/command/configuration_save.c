@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "engine/base/error.h"
+#include "engine/node/host_status.h"
 #include "engine/node/node.h"
 #include "engine/node/state_dir.h"
 #include "ipc/command/command_run.h"
@@ -30,10 +31,22 @@ static void save_lines(void *lines, FILE *file)
     twalk_r(lines, save_ended, file);
 }
 
+static bool note_failing_disk(void *fails, struct ph_hub *hub)
+{
+    *(bool *)fails |= ph_host_disk_fails(ph_host_of(hub));
+    return true;
+}
+
+/* The list must not be ahead of a journal: a restart would take an edit that the journal lacks for
+ * applied, and the former line for a newer one. */
 int ph_configuration_save(struct ph_configuration *configuration, struct ph_node *node)
 {
+    bool journal_fails = false;
     if (ph_state_dir_is_taken(node->state))
         return -EBUSY;
+    ph_node_each_hub(node, note_failing_disk, &journal_fails);
+    if (journal_fails)
+        return -EIO;
     int rc = ph_line_file_write(configuration->path, save_lines, configuration->lines);
     if (rc == 0)
         ph_state_dir_note_configuration(node->state);

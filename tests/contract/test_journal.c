@@ -383,6 +383,19 @@ static void unfinished_new_journal_counts_for_nothing(void **state)
     assert_int_equal(access(left, F_OK), -1);
 }
 
+/* On a full disk it would hold all the room that there is. */
+static void failed_new_journal_is_removed(void **state)
+{
+    struct fixture *f = *state;
+    char left[128];
+    assert_reads(f, "");
+    assert_true(unlink(f->path) == 0 && mkdir(f->path, 0700) == 0);
+    assert_int_equal(do_call(f, PH_JOURNAL_RENEW, ""), 0);
+    assert_int_not_equal(do_call(f, PH_JOURNAL_REPLACE, ""), 0);
+    snprintf(left, sizeof left, "%s.new", f->path);
+    assert_int_equal(access(left, F_OK), -1);
+}
+
 /* Emptied, it has what is appended afterwards. */
 static void emptied_journal_begins_anew(void **state)
 {
@@ -765,6 +778,7 @@ int main(void)
         TEST(damage_anywhere_costs_what_it_touches),
         TEST(new_journal_takes_the_place_of_the_old),
         TEST(unfinished_new_journal_counts_for_nothing),
+        TEST(failed_new_journal_is_removed),
         TEST(emptied_journal_begins_anew),
         TEST(resized_file_is_a_fault),
         TEST(journal_that_cannot_be_written_is_read),
