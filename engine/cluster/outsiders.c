@@ -72,11 +72,13 @@ static bool is_inside(const struct ph_cluster *cluster, const struct ph_entry *e
 }
 
 /* If the size is still majority.initial_size, all sides consist of the same configured nodes. Then
- * only one of them can have a majority, unless the other counts from 1, as after `leave`. */
+ * only one of them can have a majority, unless the other counts from fewer, as after `leave` or
+ * while it adopts the strategy. */
 static bool may_have_quorum(const struct ph_hub *hub, const struct ph_member *member)
 {
     uint64_t size = hub->cluster->quorum_max;
-    return size == 1 || size > hub->options.majority_initial_size || member->quorum.size == 1;
+    bool fewer = member->quorum.size && member->quorum.size < size;
+    return size == 1 || size > hub->options.majority_initial_size || fewer;
 }
 
 /* A node of such a side, if possible one that has ended; NULL: there is none. */

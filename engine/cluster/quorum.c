@@ -208,9 +208,10 @@ static void learn_from(struct ph_hub *hub, const struct ph_member *member, bool 
         return;
     if (with_us ? larger || knows_who_resigned(cluster, member->quorum.clock)
                 : larger && hub->now_ms >= silent_ms(cluster, member)) {
-        bool alone = cluster->quorum_max == 1;
+        /* Only a voter of the hub keeps its settled size when a guest tells it a larger one. */
+        bool is_new = cluster->quorum_max == 1 || cluster->awaits_majority;
         take(cluster, member->quorum);
-        if (with_us && anew && (alone || !(member->flags & PH_HEARTBEAT_GUEST)))
+        if (with_us && anew && (is_new || !(member->flags & PH_HEARTBEAT_GUEST)))
             become_guest(hub);
         else if (with_us && written && !anew && was_reset_to_view(cluster) && !guess_resigned(hub))
             forget_absent(hub); /* or the next change of the view would count them again */

@@ -19,7 +19,7 @@
  * States of a node, from joining to leaving. Each is a field of struct ph_quorum_change:
  *
  *   behind    a larger hub is known, which has not accepted this node yet: it keeps its children,
- *             but starts none that may run there
+ *             but starts no others
  *   apart     it lost that hub before it was accepted: the hub may have a majority, so this side
  *             has none unless it becomes large enough
  *   guest_ms  it is in the view, but the size may not count it yet
@@ -68,7 +68,7 @@ struct ph_quorum_change {
     /* This node is a guest, and its heartbeats say so from then on; 0: it is none. */
     uint64_t guest_ms;
     bool seated;      /* that size counts this guest: it is the number of nodes in view */
-    bool waits;       /* no new view until a larger hub has accepted this node */
+    bool waits;       /* for a larger hub, with its view: see ph_quorum_is_taken_in */
     bool behind;      /* a larger hub is known, which has yet to accept this node */
     bool rest_fenced; /* see ph_quorum_reaches_only_fenced */
     uint64_t apart;   /* votes needed since that hub was lost; 0: none was */
@@ -110,8 +110,8 @@ void ph_quorum_learn(struct ph_hub *, bool anew);
 /* May the nodes of `keep` become the view? A node that joins a larger hub waits until a node of
  * that hub has accepted it. Otherwise it would be alone in a view of all of them, without a quorum,
  * and a lock at the gate may delay the others for long. `shared`: a member has that view already.
- * That ends the wait, too, or two nodes that join at once could wait for each other. A node with
- * children also waits a while for a hub that would have no quorum even with it. */
+ * That ends the wait, too, or two nodes that join at once could wait for each other. A side that
+ * may have children also waits a while for fenced nodes that would have no quorum even with it. */
 bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep, bool shared);
 /* No node outside of the view has a lease: if all members know the size, it is settled, and true
  * is returned. */

@@ -17,7 +17,8 @@
  *            run or return, and is no trustee. `quorum reset` takes all titles
  *
  * Where titles do not apply, nodes hold all of them and write title 0: without a size that grows,
- * at majority.initial_size, and beside a member whose protocol has none.
+ * at majority.initial_size, and beside a member whose protocol has none. But a node takes none
+ * from the time at which it learns of partition=majority until it has switched to that.
  *
  * Part of a hub's cluster half (cluster.h): only for the hub's actor.
  */

@@ -171,6 +171,31 @@ static void without_a_partition_nobody_is_fenced(void **state)
     play(&(struct world){"partition=majority", 3, 2, .cuts = false});
 }
 
+/* One newcomer takes the size from the other, which is a guest, and has to become one as well. */
+static void pair_gives_a_minority_no_quorum(void **state)
+{
+    (void)state;
+    play(&(struct world){"partition=majority majority.initial_size=5", 5, 2, .cuts = true});
+}
+
+/* The hub has no titles. Newcomers that wait for the strategy keep their children meanwhile. */
+static void hub_leaves_waiting_nodes_their_children(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(4, "partition=majority majority.initial_size=4");
+    for (unsigned node = 4; node < 7; node++)
+        fc_begin(c, node, "");
+    link_among(c, 4, 7);
+    fc_run(c, 7000);
+    fc_start(c, 4, "b-[1..12]");
+    fc_run(c, 200);
+    fc_link_all(c);
+    fc_run(c, 7);
+    fc_split(c, 1u << 1 | 1u << 3 | 1u << 5);
+    fc_run_as_one(c, 2700); /* after dead-after the newcomers are split under `diverge` */
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +205,8 @@ int main(void)
         cmocka_unit_test(nor_if_the_hub_has_grown),
         cmocka_unit_test(newcomers_fill_no_seat_of_the_initial_size),
         cmocka_unit_test(without_a_partition_nobody_is_fenced),
+        cmocka_unit_test(pair_gives_a_minority_no_quorum),
+        cmocka_unit_test(hub_leaves_waiting_nodes_their_children),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
