@@ -342,10 +342,11 @@ void ph_titles_receive(struct ph_hub *hub, const struct ph_member *member, struc
 
 /* ---- The journal ----------------------------------------------------------------------------- */
 
+/* A journal without titles gives all, so they are kept from when the strategy is agreed. */
 uint64_t ph_titles_digest(const struct ph_cluster *cluster)
 {
     const struct ph_titles *titles = &cluster->titles;
-    if (!titles->apply)
+    if (!titles->apply && !cluster->awaits_majority)
         return 0;
     uint64_t digest = ph_mix(titles->trustees, titles->held);
     for (uint32_t at = 0; at < titles->held; at++)

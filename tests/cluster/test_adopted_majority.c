@@ -73,22 +73,33 @@ static void newcomer_gives_a_majority_time_to_gather(void **state)
     fc_destroy(c);
 }
 
-/* With it, further newcomers that give it a quorum would start the children of the hub. */
-static void waiting_newcomer_takes_no_title(void **state)
+static void assert_no_title_after_the_wait(bool restarts)
 {
-    (void)state;
     struct fake_cluster *c = fc_create_settled(4, at_the_join);
     fc_start(c, 0, "a-[1..10]");
+    c->keeps = true;
     fc_begin(c, NEW, "");
     fc_link(c, 0, NEW);
     fc_run(c, 100);
     fc_split(c, 1u << NEW);
+    if (restarts) {
+        fc_kill(c, NEW, true);
+        fc_begin(c, NEW, "");
+    }
     fc_run(c, 5000);
     const struct ph_hub *hub = &fc_hub(c, NEW)->hub;
     assert_int_equal(hub->options.partition, PH_PARTITION_MAJORITY);
     assert_int_equal(hub->cluster->titles.count, 1);
     assert_int_equal(hub->cluster->titles.held, 0);
     fc_destroy(c);
+}
+
+/* With it, further newcomers that give it a quorum would start the children of the hub. */
+static void waiting_newcomer_takes_no_title(void **state)
+{
+    (void)state;
+    assert_no_title_after_the_wait(false);
+    assert_no_title_after_the_wait(true);
 }
 
 static struct fake_cluster *create_uneven(struct ph_prng *prng)
