@@ -136,6 +136,32 @@ static int say_lost(struct ph_sink *sink, enum ph_form form, const char *script,
     return rc;
 }
 
+static void remote_cancel(struct ph_client *client)
+{
+    struct remote_client *remote = ph_container_of(client, struct remote_client, client);
+    pthread_mutex_lock(&remote->lock);
+    bool again = remote->canceled;
+    remote->canceled = true;
+    /* A second cancellation closes the connection, because the node does not answer. */
+    if (remote->running && (again || (!remote->sending && send_cancel(remote) < 0)))
+        shutdown(remote->fd, SHUT_RDWR);
+    pthread_mutex_unlock(&remote->lock);
+}
+
+/* The output of the statement cannot be written. Ends it and drops the rest, so that a script can
+ * go on after `try`. Returns false if the connection is lost. */
+static bool skip_rest(struct remote_client *remote)
+{
+    remote_cancel(&remote->client);
+    for (size_t length; (length = next_frame(remote)) >= PH_FRAME_HEADER;) {
+        bool exits = remote->input.data[remote->taken + 4] == PH_FRAME_EXIT;
+        remote->taken += length;
+        if (exits)
+            return true;
+    }
+    return false;
+}
+
 static int remote_run(struct ph_client *client, const char *script,
                       const struct ph_statement *statement, enum ph_form form, struct ph_sink *sink)
 {
@@ -167,22 +193,12 @@ static int remote_run(struct ph_client *client, const char *script,
         last = handle(piece, length, sink, &rc, &lost);
         remote->taken += length;
     }
+    if (!exited && !lost && rc != PH_ECANCELED)
+        exited = skip_rest(remote);
     bool canceled = end(remote, !exited || lost);
     if (lost)
         return say_lost(sink, form, script, statement, canceled ? PH_ECANCELED : PH_ECONNECTION);
     return rc;
-}
-
-static void remote_cancel(struct ph_client *client)
-{
-    struct remote_client *remote = ph_container_of(client, struct remote_client, client);
-    pthread_mutex_lock(&remote->lock);
-    bool again = remote->canceled;
-    remote->canceled = true;
-    /* A second cancellation closes the connection, because the node does not answer. */
-    if (remote->running && (again || (!remote->sending && send_cancel(remote) < 0)))
-        shutdown(remote->fd, SHUT_RDWR);
-    pthread_mutex_unlock(&remote->lock);
 }
 
 static void remote_reset(struct ph_client *client)

@@ -17,7 +17,7 @@ int ph_keygen_main(int argc, char **argv, struct ph_error *error)
 {
     const char *directory = argc > 1 ? argv[1] : "keys";
     if (argc > 1 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0))
-        return fputs(help, stdout) < 0 ? PH_EFAILED : 0;
+        return fputs(help, stdout) < 0 || fflush(stdout) != 0 ? PH_EFAILED : 0;
     if (argc > 3 || directory[0] == '-' || !directory[0])
         return ph_error_set(error, PH_EUSAGE, "prochub keygen [DIR [INVITATION]]");
     char key[PH_PUBLIC_KEY_SIZE];
