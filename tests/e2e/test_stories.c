@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -249,6 +250,30 @@ static void source_of_a_pipe_can_be_canceled(void **state)
 
 #define IN_TERMINAL(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+/* A file that cannot be written is told at once, and is not in the way of the next try. The limit
+ * of their size leaves room for a frame of the screen. */
+static void full_disk_is_told_and_leaves_no_file(void **state)
+{
+    enum { ROOM = 8192 };
+    struct vt *vt = *state;
+    struct rlimit before;
+    char line[ROOM / 2];
+    open_with(vt, NULL, "--name=n1", "LIVE");
+    step(vt, ":start w-[1..1000] module=echo\r2", "1,000 of 1,000");
+    assert_int_equal(prlimit(vt->pid, RLIMIT_FSIZE, NULL, &before), 0);
+    assert_int_equal(prlimit(vt->pid, RLIMIT_FSIZE, &(struct rlimit){ROOM, before.rlim_max}, NULL),
+                     0);
+    step(vt, ":export rows\r", "File too large");
+    step(vt, ":record gap\r", "commands are recorded");
+    snprintf(line, sizeof line, ":let x %03000d\r", 0);
+    for (int i = 0; i < 3; i++)
+        vt_send(vt, line);
+    vt_await(vt, "record: the file could not be written");
+    assert_int_equal(prlimit(vt->pid, RLIMIT_FSIZE, &before, NULL), 0);
+    step(vt, ":export rows\r", "export: written");
+    assert_true(unlink("gap") == 0 && unlink("rows") == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +286,7 @@ int main(void)
         IN_TERMINAL(shutdown_ends_a_console_that_is_not_open),
         IN_TERMINAL(a_pager_ends_with_the_console),
         IN_TERMINAL(source_of_a_pipe_can_be_canceled),
+        IN_TERMINAL(full_disk_is_told_and_leaves_no_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -210,9 +210,11 @@ static void take_output(struct console *console)
         console->ended = true;
         console->code = result.code;
     } else if (result.done) {
-        ph_errands_record(&console->errands, result.code);
+        bool recorded = ph_errands_record(&console->errands, result.code);
         follow_hub(console, result.hub);
         carry_out(console, ph_screen_done(screen, result.code, result.took_ms));
+        if (!recorded)
+            ph_screen_say(screen, true, "record: the file could not be written, and ends here");
     } else {
         /* The page of the moves shows the progress of a drain better than its output does. */
         screen->output_open |= strncmp(ph_text_str(&screen->command), "drain ", 6) != 0;

@@ -22,54 +22,65 @@ static void say(struct ph_errands *errands, bool bad, const char *what, const ch
 
 /* ---- Files ---------------------------------------------------------------------------------- */
 
-static FILE *create(struct ph_errands *errands, const char *name)
+/* `path` becomes that of the file. */
+static FILE *create(struct ph_errands *errands, const char *name, struct ph_text *path)
 {
-    struct ph_text path = PH_TEXT_INIT;
-    ph_text_put(&path, strncmp(name, "~/", 2) == 0 && ph_home_directory(&path) ? name + 1 : name);
-    FILE *file = fopen(ph_text_str(&path), "wxe");
+    ph_text_clear(path);
+    ph_text_put(path, strncmp(name, "~/", 2) == 0 && ph_home_directory(path) ? name + 1 : name);
+    FILE *file = fopen(ph_text_str(path), "wxe");
     if (!file)
         say(errands, true, name, strerrordesc_np(errno));
-    ph_text_fini(&path);
     return file;
 }
 
-static void close_file(struct ph_errands *errands, FILE *file, const char *what)
+/* Returns false if the file is incomplete. */
+static bool close_file(struct ph_errands *errands, FILE *file, const char *what)
 {
     bool failed = ferror(file);
     failed |= fclose(file) != 0;
     say(errands, failed, what, failed ? "the file could not be written" : "written");
+    return !failed;
 }
 
-static void save_screen(struct ph_errands *errands, const char *name)
+static void put_screen(struct ph_screen *screen, FILE *file)
 {
-    struct ph_screen *screen = errands->screen;
     struct ph_text text = PH_TEXT_INIT;
     struct ph_cursor cursor;
     struct ph_grid grid;
-    FILE *file = create(errands, name);
-    if (!file)
-        return;
     ph_grid_init(&grid, screen->rows, screen->cols, screen->model.ascii);
     ph_screen_draw(screen, &grid, &cursor);
     ph_grid_dump(&grid, &text);
     fputs(ph_text_str(&text), file);
-    close_file(errands, file, name);
     ph_grid_fini(&grid);
     ph_text_fini(&text);
 }
 
+/* A file that has failed is removed, since the next try would not replace it. */
+static void save_screen(struct ph_errands *errands, const char *name)
+{
+    struct ph_text path = PH_TEXT_INIT;
+    FILE *file = create(errands, name, &path);
+    if (file)
+        put_screen(errands->screen, file);
+    if (file && !close_file(errands, file, name))
+        unlink(path.data);
+    ph_text_fini(&path);
+}
+
 static void record(struct ph_errands *errands, const char *name)
 {
+    struct ph_text path = PH_TEXT_INIT;
     bool off = strcmp(name, "off") == 0;
     if (off != (errands->record != NULL)) {
         say(errands, true, "record",
             off ? "nothing is recorded" : "end the last one with record off");
     } else if (off) {
-        close_file(errands, errands->record, "record");
+        (void)close_file(errands, errands->record, "record");
         errands->record = NULL;
-    } else if ((errands->record = create(errands, name))) {
+    } else if ((errands->record = create(errands, name, &path))) {
         say(errands, false, name, "commands are recorded until record off");
     }
+    ph_text_fini(&path);
 }
 
 /* ---- All rows of a page --------------------------------------------------------------------- */
@@ -105,7 +116,8 @@ static void export_rows(struct ph_errands *errands, const char *name)
         return;
     }
     errands->for_pager = errands->screen->errand == PH_ACTION_PAGER;
-    errands->export = errands->for_pager ? create_in_memory(errands) : create(errands, name);
+    errands->export = errands->for_pager ? create_in_memory(errands)
+                                         : create(errands, name, &errands->export_path);
     if (!errands->export)
         return;
     say(errands, false, "export", "the rows are being fetched");
@@ -233,6 +245,7 @@ void ph_errands_fini(struct ph_errands *errands)
     if (errands->export)
         fclose(errands->export);
     ph_text_fini(&errands->notes);
+    ph_text_fini(&errands->export_path);
 }
 
 void ph_errands_do(struct ph_errands *errands)
@@ -254,8 +267,9 @@ bool ph_errands_finish(struct ph_errands *errands)
     if (errands->for_pager && !result.code) {
         page(errands, fileno(errands->export));
         fclose(errands->export);
-    } else {
-        close_file(errands, errands->export, "export");
+    } else if ((!close_file(errands, errands->export, "export") || result.code) &&
+               !errands->for_pager) {
+        unlink(errands->export_path.data);
     }
     if (result.code || errands->notes.length)
         say(errands, true, "export", errands->notes.length ? errands->notes.data : "it has failed");
@@ -265,14 +279,18 @@ bool ph_errands_finish(struct ph_errands *errands)
 }
 
 /* A command that has failed becomes a comment, so that the script runs to its end. */
-void ph_errands_record(struct ph_errands *errands, int code)
+bool ph_errands_record(struct ph_errands *errands, int code)
 {
     if (!errands->record)
-        return;
+        return true;
     for (const char *line = ph_text_str(&errands->screen->command); *line; line += *line == '\n') {
         int length = (int)strcspn(line, "\n");
         fprintf(errands->record, "%s%.*s\n", code ? "# failed: " : "", length, line);
         line += length;
     }
-    fflush(errands->record);
+    if (fflush(errands->record) == 0 && !ferror(errands->record))
+        return true;
+    fclose(errands->record);
+    errands->record = NULL;
+    return false;
 }

@@ -23,7 +23,7 @@ struct ph_errands {
 
     FILE *record, *export; /* NULL: none */
     bool for_pager, mouse;
-    struct ph_text notes; /* errors of the export */
+    struct ph_text export_path, notes; /* notes: errors of the export */
 };
 
 void ph_errands_fini(struct ph_errands *);
@@ -32,7 +32,8 @@ void ph_errands_fini(struct ph_errands *);
 void ph_errands_do(struct ph_errands *);
 /* Ends an export whose rows are written; this waits for the pager. True: the screen has changed. */
 bool ph_errands_finish(struct ph_errands *);
-/* Adds the command that has just ended to the recording, if there is one. */
-void ph_errands_record(struct ph_errands *, int code);
+/* Adds the command that has just ended to the recording, if there is one. False: that has failed,
+ * and ended the recording, since a script with a gap would do something else. */
+bool ph_errands_record(struct ph_errands *, int code);
 
 #endif
