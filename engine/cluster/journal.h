@@ -115,6 +115,7 @@ void ph_journal_work(struct ph_hub *); /* does one slice */
 /* For a hub that ends or leaves. Empties the journal if other members hold its intents, otherwise
  * keeps it. Returns true when that is on the disk. */
 bool ph_journal_has_ended(struct ph_hub *);
+/* May the node return from it? Also if a failing disk has not confirmed that it is empty. */
 bool ph_journal_stays(const struct ph_hub *);
 /* Does it lack changes because the disk has failed? Also for a hub without a cluster half. */
 bool ph_journal_disk_fails(const struct ph_hub *);

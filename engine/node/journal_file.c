@@ -27,6 +27,7 @@ enum {
     FAMILY_BYTES = 6, /* the part of the magic that all formats share */
     FILE_MODE = 0600,
     STAMPED_BYTES = 4096,
+    DAMAGED_MAX = 99, /* files that are kept */
 };
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
@@ -187,24 +188,29 @@ static void cut_tail(struct ph_journal_file *file, uint64_t size,
     ph_free(path);
 }
 
-/* Gives a damaged file a second name, so that it is kept when a new one replaces it. */
+/* Gives a damaged file a second name, so that it is kept when a new one replaces it. The files of
+ * earlier damages keep theirs. */
 static void keep_damaged(struct ph_journal_file *file)
 {
-    char *path = beside(file->path, ".damaged");
-    if (!file->damaged) {
-        unlink(path);
-        file->damaged = link(file->path, path) == 0;
+    for (unsigned number = 1; file->damaged && !file->kept && number <= DAMAGED_MAX; number++) {
+        struct ph_text path = PH_TEXT_INIT;
+        ph_text_printf(&path, "%s.damaged", file->path);
+        if (number > 1)
+            ph_text_printf(&path, ".%u", number);
+        (void)!link(file->path, path.data);
+        file->kept = access(path.data, F_OK) == 0 && !ph_journal_is_removed(file->fd, path.data);
+        ph_text_fini(&path);
     }
-    ph_free(path);
 }
 
 static void tell_hole(struct ph_journal_file *file, const struct ph_journal_reader *reader,
                       uint64_t from, uint64_t to, struct ph_text *bytes)
 {
+    file->damaged = true;
     keep_damaged(file);
     tell(reader, PH_FLAW_LOST, bytes, "%s: %llu bytes from byte %llu on are damaged%s", file->path,
          (unsigned long long)(to - from), (unsigned long long)from,
-         file->damaged ? " (the file as it was gets the ending .damaged)" : "");
+         file->kept ? " (the file as it was gets the ending .damaged)" : "");
 }
 
 static void tell_mended(const struct ph_journal_file *file, const struct ph_journal_reader *reader,
@@ -421,6 +427,7 @@ static int replace(struct ph_journal_file *file)
 {
     char *path = beside(file->path, ".new");
     int rc = file->new_fd < 0 ? -EBADF : 0;
+    keep_damaged(file); /* the disk may have refused that so far */
     if (rc == 0 && (fdatasync(file->new_fd) < 0 || rename(path, file->path) < 0))
         rc = -errno;
     if (rc == 0)
@@ -431,7 +438,7 @@ static int replace(struct ph_journal_file *file)
         file->fd = file->new_fd;
         file->new_fd = -1;
         file->fault = 0;
-        file->damaged = false;
+        file->damaged = file->kept = false;
         file->bytes = file->new_bytes;
         file->unsynced = false;
     }
@@ -439,7 +446,22 @@ static int replace(struct ph_journal_file *file)
     return rc;
 }
 
-/* Cutting needs no room, so it is tried after a fault, too, unless the file has been moved away. */
+static bool is_moved(const struct ph_journal_file *file)
+{
+    return ph_journal_is_removed(file->fd, base_of(file->path) == file->base ? file->path : NULL);
+}
+
+/* This needs no room, so it is tried after a fault, too, unless the file has been moved away. */
+static void cut_failed(const struct ph_journal_file *file)
+{
+    if (is_moved(file))
+        return;
+    if (file->kept && unlink(file->path) == 0) /* a cut would empty its second name, too */
+        (void)!ph_journal_sync_directory(file->path);
+    else if (ftruncate(file->fd, 0) == 0)
+        (void)fdatasync(file->fd);
+}
+
 static int empty(struct ph_journal_file *file)
 {
     bool may_lack_magic = is_resized(file);
@@ -447,10 +469,10 @@ static int empty(struct ph_journal_file *file)
     file->bytes = sizeof magic;
     file->unsynced = true;
     file->emptyings++;
-    if (file->fault && file->fault != -ENOENT && ftruncate(file->fd, 0) == 0)
-        (void)fdatasync(file->fd);
-    if (file->fault)
+    if (file->fault) {
+        cut_failed(file);
         return file->fault;
+    }
     if (may_lack_magic)
         return begin(file->fd, file->path);
     return ftruncate(file->fd, sizeof magic) < 0 ? -errno : 0;
@@ -458,8 +480,7 @@ static int empty(struct ph_journal_file *file)
 
 static int check_place(struct ph_journal_file *file)
 {
-    if (!file->fault &&
-        ph_journal_is_removed(file->fd, base_of(file->path) == file->base ? file->path : NULL))
+    if (!file->fault && is_moved(file))
         file->fault = -ENOENT;
     if (!file->fault && is_resized(file))
         file->fault = PH_EREFUSED;

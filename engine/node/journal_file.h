@@ -30,7 +30,7 @@ struct ph_journal_file {
     uint64_t emptyings; /* since it was opened */
     int fault;          /* error that prevents writing, or 0 */
     bool unsynced;
-    bool damaged; /* damage was found, and the file has its second name */
+    bool damaged, kept; /* damage was found; the file has its second name */
 };
 
 /* What tells a journal's file, also after it has grown, from one that was cut or overwritten. All

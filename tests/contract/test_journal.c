@@ -240,8 +240,7 @@ static void damage_costs_one_record(void **state)
     assert_int_equal(beside.st_ino, before.st_ino);
 }
 
-/* A length that cannot be is no reason to reserve memory; what no whole record follows is cut off.
- */
+/* An impossible length reserves no memory; what no whole record follows is cut off. */
 static void absurd_length_is_the_end(void **state)
 {
     struct fixture *f = *state;
@@ -337,6 +336,8 @@ static void damage_anywhere_costs_what_it_touches(void **state)
     struct fixture *f = *state;
     struct written records[RECORDS];
     struct ph_prng prng;
+    char damaged[128];
+    snprintf(damaged, sizeof damaged, "%s.damaged", f->path);
     ph_prng_init(&prng, 9);
     for (unsigned round = 0; round < ROUNDS; round++) {
         bool touched[RECORDS] = {false};
@@ -349,6 +350,7 @@ static void damage_anywhere_costs_what_it_touches(void **state)
             touched[i] |= records[i].to > cut;
         assert_int_equal(open_file(f), 0);
         assert_sound(f, records, touched, round);
+        unlink(damaged);
     }
 }
 

@@ -58,6 +58,17 @@ node old --state "$DIR/state" --hub default --hub aux
 expect 42 attach count
 expect "" events journal_damaged
 
+# A second damage leaves the file of the first one alone.
+expect_code 0 attach 'start second-victim module=counter'
+expect_code 0 attach 'start follower module=counter'
+expect_code 0 attach 'stop follower'
+kill_node
+at=$(grep -abo second-victim "$journal" | tail -n 1 | cut -d: -f1)
+printf 'XYZ' | dd of="$journal" bs=1 seek="$((at + 2))" conv=notrunc 2>/dev/null
+node old --state "$DIR/state" --hub default --hub aux
+expect 42 attach count
+grep -qa viXYZm "$journal.damaged" && grep -qa seXYZd "$journal.damaged.2" || fail "a damaged journal is gone"
+
 # A removed journal is reported, and written again. So is a removed directory, once it exists.
 node gone --state "$DIR/gone"
 is_kept() { [ "$(on gone 'events where type = journal_kept' | grep -c journal_kept)" = "$1" ]; }
