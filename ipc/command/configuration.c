@@ -111,6 +111,7 @@ bool ph_configuration_names(struct ph_configuration *configuration, const char *
 static void load_line(void *configuration, const char *hub, const char *id, uint64_t hash)
 {
     note(configuration, find(configuration, hub, id), hub, id, hash);
+    find(configuration, hub, id)->saved = hash;
 }
 
 static void load_ended(void *configuration, const char *hub, const char *id)

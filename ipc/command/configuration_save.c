@@ -11,11 +11,45 @@
 #include "ipc/command/configuration_inside.h"
 #include "ipc/command/line_file.h"
 
-static void save_line(const void *node, VISIT when, void *file)
+struct saving {
+    struct ph_configuration *configuration;
+    struct ph_ids failing; /* names of the hubs whose journal fails */
+    FILE *file;
+    bool holds_back;
+};
+
+static bool note_failing(void *arg, struct ph_hub *hub)
 {
-    const struct ph_named_line *line = *(struct ph_named_line *const *)node;
-    if ((when == postorder || when == leaf) && line->hash)
-        ph_line_file_put(file, line->key, line->hash);
+    struct saving *saving = arg;
+    if (ph_host_disk_fails(ph_host_of(hub)))
+        (void)!ph_ids_add(&saving->failing, ph_hub_name(hub), strlen(ph_hub_name(hub)));
+    return true;
+}
+
+/* Was the line edited while the journal of its hub fails? The list must not be ahead of that: a
+ * restart would take the edit for applied, and the former line for a newer one. */
+static bool is_unkept_edit(const struct saving *saving, const struct ph_named_line *line)
+{
+    size_t cursor = 0;
+    if (line->hash == line->saved || line->hash <= PH_NAMED_AGAIN || line->saved <= PH_NAMED_AGAIN)
+        return false;
+    for (const char *hub; (hub = ph_ids_next(&saving->failing, &cursor, NULL));)
+        if (ph_line_is_in_hub(line, hub))
+            return true;
+    return false;
+}
+
+static void save_line(const void *node, VISIT when, void *arg)
+{
+    struct saving *saving = arg;
+    struct ph_named_line *line = *(struct ph_named_line *const *)node;
+    if ((when != postorder && when != leaf) || !line->hash)
+        return;
+    if (is_unkept_edit(saving, line))
+        saving->holds_back = true;
+    else
+        line->saved = line->hash;
+    ph_line_file_put(saving->file, line->key, line->saved);
 }
 
 static void save_ended(const void *node, VISIT when, void *file)
@@ -25,31 +59,33 @@ static void save_ended(const void *node, VISIT when, void *file)
         ph_line_file_put_ended(file, line->key);
 }
 
-static void save_lines(void *lines, FILE *file)
+static void save_lines(void *arg, FILE *file)
 {
-    twalk_r(lines, save_line, file);
-    twalk_r(lines, save_ended, file);
+    struct saving *saving = arg;
+    saving->file = file;
+    twalk_r(saving->configuration->lines, save_line, saving);
+    twalk_r(saving->configuration->lines, save_ended, file);
 }
 
-static bool note_failing_disk(void *fails, struct ph_hub *hub)
+static void save_again_at_the_end(struct ph_configuration *configuration)
 {
-    *(bool *)fails |= ph_host_disk_fails(ph_host_of(hub));
-    return true;
+    pthread_mutex_lock(&configuration->lock);
+    configuration->unsaved = true;
+    pthread_mutex_unlock(&configuration->lock);
 }
 
-/* The list must not be ahead of a journal: a restart would take an edit that the journal lacks for
- * applied, and the former line for a newer one. */
 int ph_configuration_save(struct ph_configuration *configuration, struct ph_node *node)
 {
-    bool journal_fails = false;
+    struct saving saving = {.configuration = configuration};
     if (ph_state_dir_is_taken(node->state))
         return -EBUSY;
-    ph_node_each_hub(node, note_failing_disk, &journal_fails);
-    if (journal_fails)
-        return -EIO;
-    int rc = ph_line_file_write(configuration->path, save_lines, configuration->lines);
+    ph_node_each_hub(node, note_failing, &saving);
+    int rc = ph_line_file_write(configuration->path, save_lines, &saving);
     if (rc == 0)
         ph_state_dir_note_configuration(node->state);
+    if (saving.holds_back)
+        save_again_at_the_end(configuration);
+    ph_ids_fini(&saving.failing);
     return rc;
 }
 
@@ -59,9 +95,7 @@ void ph_configuration_save_or_say(struct ph_configuration *configuration,
     int rc = configuration->path ? ph_configuration_save(configuration, session->node) : 0;
     if (rc == 0)
         return;
-    pthread_mutex_lock(&configuration->lock);
-    configuration->unsaved = true; /* the node's end tries again */
-    pthread_mutex_unlock(&configuration->lock);
+    save_again_at_the_end(configuration);
     ph_session_warn(session, NULL,
                     "%s cannot be written: %s; an edit of the configuration while "
                     "this node is down may not be noticed",

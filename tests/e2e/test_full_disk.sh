@@ -20,13 +20,13 @@ has_event()
 configure()
 {
     printf '%s\n' "start pad module=counter meta.a=$PAD meta.b=$PAD" \
-        "start web module=counter meta.release=$1" >"$DIR/conf"
+        "start web module=counter meta.release=$1" "${@:2}" >"$DIR/conf"
 }
 configure first
 node alone --state "$DIR/alone" -c "$DIR/conf"
 expect_code 0 on alone 'wait running = 2'
 prlimit --pid "$LAST" --fsize=4096:
-configure second
+configure second 'start extra module=counter'
 on alone reload >/dev/null 2>&1
 eventually has_event alone journal_failed
 
@@ -34,6 +34,7 @@ eventually has_event alone journal_failed
 kill -TERM "$LAST"
 wait "$LAST"
 [ ! -e "$DIR/alone/hub-default.journal.new" ] || fail "the unfinished journal stays"
+has default/extra "$DIR/alone/configuration"
 node alone --state "$DIR/alone" -c "$DIR/conf"
 has_second() { on alone 'registry web' | grep -q second; }
 eventually has_second
@@ -56,3 +57,7 @@ kill_node
 node goes --state "$DIR/goes"
 expect 1 on goes 'wait child own state = running' count
 expect 6 on stays count
+
+# A script whose output is lost goes on after `try`.
+on stays 'try children' 'try stop b' >/dev/full 2>"$DIR/err"
+expect 5 on stays count
