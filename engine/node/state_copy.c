@@ -145,8 +145,8 @@ static int claim_folder(const struct ph_state_copy *copy, bool *is_new, struct p
     if (*there && strcmp(here, there) != 0)
         return ph_error_set(
             error, PH_EREFUSED,
-            "%s is the copy of another state directory, and stays as it is: remove "
-            "it; only if no node knows its children any more, end the node and copy "
+            "%s is the copy of another state directory, and stays as it is: move it "
+            "away; only if no node knows its children any more, end the node and copy "
             "its files into %s",
             copy->to, copy->from);
     if (!*here) {

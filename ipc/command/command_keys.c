@@ -5,6 +5,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/settings.h"
 #include "ipc/link/keys.h"
 #include "ipc/link/links.h"
 
@@ -62,10 +63,15 @@ int ph_command_invite(struct ph_session *session, const struct ph_args *args)
     if (rc < 0)
         return ph_session_error(session, args->words[0], rc, "%s", error.text);
     ph_links_keys_changed(ph_session_links(session));
+    const struct ph_settings *settings = session->place.settings;
+    const char *cluster = settings ? ph_settings_get(settings, PH_SETTING_CLUSTER) : NULL;
+    bool named = cluster && *cluster;
     ph_session_note(session,
                     "this line has a secret key. On the other machine: prochub keygen keys LINE, "
-                    "then prochub node --name %s --keys keys --listen tcp://ADDRESS:PORT --join %s",
-                    name, ph_links_endpoint(ph_session_links(session)));
+                    "then prochub node --name %s --keys keys --listen tcp://ADDRESS:PORT --join %s"
+                    "%s%s",
+                    name, ph_links_endpoint(ph_session_links(session)), named ? " --cluster " : "",
+                    named ? cluster : "");
     return ph_session_answer(session, invitation, "invitation",
                              PH_VALUES(PH_STR("invitation", invitation), PH_STR("name", name)));
 }

@@ -489,7 +489,7 @@ static int refuse_where(const struct reader *reader)
         if (ph_word_is(args->words[i], "where"))
             return ph_word_refuse(args->words[i], reader->error, PH_EUSAGE,
                                   "`start` takes no condition: write restart where state = stopped "
-                                  "and …, or quote the word if it is an id");
+                                  "and … on each node, or quote the word if it is an id");
     return 0;
 }
 

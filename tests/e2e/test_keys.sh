@@ -176,3 +176,9 @@ eventually is_gone "$LAST"
 expect 1 grep -c 'keys cannot be written' hubs.log
 has 'warning .*keys cannot be written' hubs.log
 chmod u+w hubs/allowed
+
+# The command that an invitation comes with names the cluster.
+"$PROCHUB" keygen named >/dev/null || fail "keygen"
+node named --keys named --listen "$ANY" --cluster prod
+expect_code 0 on named 'invite guest'
+has ' --cluster prod$' "$DIR/err"

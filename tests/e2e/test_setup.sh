@@ -35,6 +35,13 @@ printf '%s\n' 'hub create x bad=1' 'hub create y' >"$FILE"
 node two -c "$FILE" --state "$DIR/state"
 has 'hub x does not run here: mend its `hub create`' "$DIR/two.log"
 
+# A first `hub create` ends the default hub, so the advice to add one keeps that.
+expect_code 0 "$PROCHUB" --name one --state "$DIR/one" -e 'hub create x' -e 'use x' -e 'start a module=counter'
+node one --state "$DIR/one"
+has 'add `hub create x` at the end of the configuration and `hub create default` at its top' "$DIR/one.log"
+kill "$LAST"
+wait "$LAST"
+
 # A setting in a sourced file, or a second value, is one that no restart applies: all say so, and none advises one.
 echo 'node label=ssd' >"$DIR/part"
 printf '%s\n' 'node weight=2 workers=1 workers=1' 'node weight=5' 'source part' >"$FILE"

@@ -486,9 +486,11 @@ static void say_ready(struct ph_program *program)
                     config ? config : "");
 }
 
-/* A hub that a command has created does not return by itself, although its journal is there. */
+/* A hub that a command has created does not return by itself, although its journal is there. The
+ * line that brings it back may end the default hub, unless that gets a line, too. */
 static void say_missing_hubs(struct ph_program *program)
 {
+    bool implied = !program->options->hub_count && !program->config_creates_hubs;
     const char *state = ph_settings_get(&program->options->settings, PH_SETTING_STATE);
     DIR *directory = state ? opendir(state) : NULL;
     for (struct dirent *file; directory && (file = readdir(directory));) {
@@ -506,9 +508,10 @@ static void say_missing_hubs(struct ph_program *program)
         else if (!hub)
             ph_node_log_say(
                 program->log, PH_LOG_WARNING,
-                "hub %s does not run here: add `hub create %s` at the end of the configuration, "
+                "hub %s does not run here: add `hub create %s` at the end of the configuration%s, "
                 "or remove %s/%s",
-                missing, missing, state, file->d_name);
+                missing, missing, implied ? " and `hub create default` at its top" : "", state,
+                file->d_name);
         ph_hub_put(hub);
         ph_free(missing);
     }
