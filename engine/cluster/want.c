@@ -146,14 +146,6 @@ void ph_cluster_withdraw(struct ph_hub *hub, struct ph_entry *entry)
         ph_cluster_want_no_more(hub, entry);
 }
 
-static bool knows_others(const struct ph_cluster *cluster)
-{
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (ph_member_may_want(cluster->members[slot]))
-            return true;
-    return false;
-}
-
 /* A node that knows no other one could not ask whether their files name the child. So its stop is
  * turned into one that takes back only its own starts, and spares those of a hub that it joins. */
 bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
@@ -161,7 +153,7 @@ bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
     if (!hub->cluster || !write_line(hub, id, length, (struct ph_line_to_keep){0}))
         return false;
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
-    if (!knows_others(hub->cluster) && entry && entry->clock)
+    if (hub->cluster->count == 1 && entry && entry->clock)
         want_none_at(hub, entry, ph_version_lifted(entry->clock + 1, 0));
     return true;
 }

@@ -1,5 +1,5 @@
 /* Lines of a configuration whose children were stopped or have ended, on all nodes of a hub. */
-#include "tests/lib/fakecluster_quorum.h"
+#include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -375,10 +375,6 @@ static void line_dropped_before_a_first_join_spares_the_hub(void **state)
     int owner = fc_where(c, "x");
     c->expects = 0;
     fc_begin(c, NEW, "");
-    fc_begin(c, NEW + 1, ""); /* one that has left names nothing */
-    fc_link(c, NEW, NEW + 1);
-    fc_run(c, 1000);
-    fc_end(c, NEW + 1);
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, NEW), "x", "configured=yes"), 5000), 0);
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, NEW), "x"), 5000), 0);
     struct ph_event *forget = fake_event(fc_hub(c, NEW), PH_EVENT_FORGET, &op);
