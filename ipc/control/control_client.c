@@ -149,17 +149,19 @@ static void remote_cancel(struct ph_client *client)
 }
 
 /* The output of the statement cannot be written. Ends it and drops the rest, so that a script can
- * go on after `try`. Returns false if the connection is lost. */
+ * go on after `try`. Returns false if the connection is lost, or the node is silent. */
 static bool skip_rest(struct remote_client *remote)
 {
+    const struct timeval patience = {.tv_sec = 2}, none = {0};
+    bool exits = false;
     remote_cancel(&remote->client);
-    for (size_t length; (length = next_frame(remote)) >= PH_FRAME_HEADER;) {
-        bool exits = remote->input.data[remote->taken + 4] == PH_FRAME_EXIT;
+    setsockopt(remote->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    for (size_t length; !exits && (length = next_frame(remote)) >= PH_FRAME_HEADER;) {
+        exits = remote->input.data[remote->taken + 4] == PH_FRAME_EXIT;
         remote->taken += length;
-        if (exits)
-            return true;
     }
-    return false;
+    setsockopt(remote->fd, SOL_SOCKET, SO_RCVTIMEO, &none, sizeof none);
+    return exits;
 }
 
 static int remote_run(struct ph_client *client, const char *script,
