@@ -192,6 +192,8 @@ static void cut_tail(struct ph_journal_file *file, uint64_t size,
  * earlier damages keep theirs. */
 static void keep_damaged(struct ph_journal_file *file)
 {
+    if (file->damaged && ph_journal_is_removed(file->fd, file->path))
+        return;
     for (unsigned number = 1; file->damaged && !file->kept && number <= DAMAGED_MAX; number++) {
         struct ph_text path = PH_TEXT_INIT;
         ph_text_printf(&path, "%s.damaged", file->path);
@@ -210,7 +212,7 @@ static void tell_hole(struct ph_journal_file *file, const struct ph_journal_read
     keep_damaged(file);
     tell(reader, PH_FLAW_LOST, bytes, "%s: %llu bytes from byte %llu on are damaged%s", file->path,
          (unsigned long long)(to - from), (unsigned long long)from,
-         file->kept ? " (the file as it was gets the ending .damaged)" : "");
+         file->kept ? " (the file as it was is kept, with .damaged in its name)" : "");
 }
 
 static void tell_mended(const struct ph_journal_file *file, const struct ph_journal_reader *reader,
