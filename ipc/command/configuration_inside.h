@@ -22,7 +22,7 @@ enum { PH_ONLY_NAMED = PH_APPLIED_ENDED + 1, PH_NAMED_AGAIN };
 struct ph_named_line {
     char *key;             /* HUB/ID; the name of a hub has no slash */
     uint64_t hash;         /* ph_spec_hash of the spec that was applied; 0: none was */
-    uint64_t saved;        /* … and what the list on the disk has for it */
+    uint64_t saved;        /* … and what the list is to have: see is_unkept_edit */
     uint64_t first;        /* with `compared`: the hash of its first line in the file */
     unsigned stops_before; /* … and the number of `stop` lines before that one */
     bool seen;             /* the file names it */

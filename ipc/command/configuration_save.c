@@ -26,12 +26,12 @@ static bool note_failing(void *arg, struct ph_hub *hub)
     return true;
 }
 
-/* Was the line edited while the journal of its hub fails? The list must not be ahead of that: a
- * restart would take the edit for applied, and the former line for a newer one. */
+/* Was the line edited or removed while the journal of its hub fails? The list must not be ahead of
+ * that: a restart would take the edit for applied, and the former line for a newer one. */
 static bool is_unkept_edit(const struct saving *saving, const struct ph_named_line *line)
 {
     size_t cursor = 0;
-    if (line->hash == line->saved || line->hash <= PH_NAMED_AGAIN || line->saved <= PH_NAMED_AGAIN)
+    if (line->hash == line->saved || line->saved <= PH_NAMED_AGAIN)
         return false;
     for (const char *hub; (hub = ph_ids_next(&saving->failing, &cursor, NULL));)
         if (ph_line_is_in_hub(line, hub))

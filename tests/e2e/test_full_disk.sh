@@ -16,15 +16,15 @@ has_event()
     on "$1" "events where type = $2" | grep -q .
 }
 
-# An edit that the journal lacks is applied at the next start. The list of lines would still fit.
+# Edits that the journal lacks are applied at the next start. The list of lines would still fit.
 configure()
 {
     printf '%s\n' "start pad module=counter meta.a=$PAD meta.b=$PAD" \
         "start web module=counter meta.release=$1" "${@:2}" >"$DIR/conf"
 }
-configure first
+configure first 'start retired module=counter'
 node alone --state "$DIR/alone" -c "$DIR/conf"
-expect_code 0 on alone 'wait running = 2'
+expect_code 0 on alone 'wait running = 3'
 prlimit --pid "$LAST" --fsize=4096:
 configure second 'start extra module=counter'
 on alone reload >/dev/null 2>&1
@@ -38,6 +38,7 @@ has default/extra "$DIR/alone/configuration"
 node alone --state "$DIR/alone" -c "$DIR/conf"
 has_second() { on alone 'registry web' | grep -q second; }
 eventually has_second
+expect_code 0 on alone 'wait count(retired) = 0'
 kill_node
 
 # `leave` empties the journal all the same, or the node would return with the children of the hub.
