@@ -54,7 +54,7 @@ struct ph_host {
     struct ph_queue queue;
     atomic_uint queued; /* number of requests that wait */
     _Alignas(PH_CACHE_LINE) struct ph_node *node;
-    atomic_bool behind;         /* see ph_host_post_frame; relaxed, since either order is right */
+    atomic_bool behind;         /* see ph_host_queue_frame; relaxed, since either order is right */
     struct ph_queue heartbeats; /* those that have come while it was */
     atomic_uint refs;
     struct ph_timers_alarm alarm; /* wakes the actor at the hub's next deadline */
@@ -76,6 +76,7 @@ struct ph_host {
     atomic_bool reading;               /* the hub has not handled all records of its journal yet */
     struct ph_looks *looks;            /* checks in progress (child/look.h); NULL: there was none */
     atomic_bool gone;     /* the hub has ended and left the node's list; any thread may read */
+    bool wake_due;        /* frames wait for ph_node_end_packet; under the node's lock */
     struct ph_host *next; /* next host in the node's list */
     /* Set by the node. Called when the hub has ended, and before the host is freed. */
     void (*ended)(struct ph_host *);
@@ -132,10 +133,10 @@ PH_MUST_CHECK int ph_host_post_sparing(struct ph_host *, struct ph_event *);
 /* The same for events that are always accepted. */
 void ph_host_post_system(struct ph_host *, struct ph_event *);
 
-/* The same for a frame. If the queue has not been empty for PH_BEHIND_MS, a heartbeat passes all of
- * it, as it may pass a stream on its link: a busy node must not lose its lease. Not earlier, since
- * one that overtakes the hello of its session is ignored. */
-void ph_host_post_frame(struct ph_host *, struct ph_event *);
+/* Queues a frame; the caller has to wake the actor. If the queue has not been empty for
+ * PH_BEHIND_MS, a heartbeat passes all of it, as it may pass a stream on its link: a busy node must
+ * not lose its lease. Not earlier, since one that overtakes the hello of its session is ignored. */
+void ph_host_queue_frame(struct ph_host *, struct ph_event *);
 
 /* How children begin again with the specs that they had. */
 struct ph_return {

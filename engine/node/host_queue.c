@@ -129,27 +129,22 @@ void ph_host_put(struct ph_host *host)
         ph_sched_kill(host->node->sched, &host->actor);
 }
 
-static void push(struct ph_host *host, struct ph_queue *queue, struct ph_event *event)
+void ph_host_post_system(struct ph_host *host, struct ph_event *event)
 {
     /* As soon as the event is queued, the hub may handle it, end and be freed by its worker. A read
      * section delays that until the actor has been woken, because the host is freed after a grace
      * period. */
     ph_rcu_enter();
-    ph_queue_push(queue, &event->link);
+    ph_queue_push(&host->queue, &event->link);
     ph_sched_wake(host->node->sched, &host->actor);
     ph_rcu_exit();
 }
 
-void ph_host_post_system(struct ph_host *host, struct ph_event *event)
-{
-    push(host, &host->queue, event);
-}
-
-void ph_host_post_frame(struct ph_host *host, struct ph_event *event)
+void ph_host_queue_frame(struct ph_host *host, struct ph_event *event)
 {
     bool passes = atomic_load_explicit(&host->behind, memory_order_relaxed) &&
                   ph_frame_is_heartbeat(&event->frame.bytes);
-    push(host, passes ? &host->heartbeats : &host->queue, event);
+    ph_queue_push(passes ? &host->heartbeats : &host->queue, &event->link);
 }
 
 static bool has_place(struct ph_host *host, const struct ph_event *event)

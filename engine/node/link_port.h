@@ -65,9 +65,12 @@ void ph_node_peer_down(struct ph_node *, uint64_t peer, enum ph_peer_end why);
 /* Another node has the same name, and keeps it. To be repeated within PH_NAME_TAKEN_MS while it is
  * true. */
 void ph_node_name_taken(struct ph_node *);
-/* Passes a frame to its hub, and moves both texts. Returns false, and leaves them, if that hub does
- * not run here. */
+/* Queues a frame for its hub, and moves both texts. Returns false, and leaves them, if that hub
+ * does not run here. */
 bool ph_node_frame(struct ph_node *, uint64_t peer, const char *hub, size_t hub_length,
                    struct ph_text *bytes, struct ph_text *attachment);
+/* Wakes the hubs for which frames were queued. A hub that was woken for the first frame of a packet
+ * would take the processor from the links, and answer each frame with a packet of its own. */
+void ph_node_end_packet(struct ph_node *);
 
 #endif

@@ -322,10 +322,22 @@ bool ph_node_frame(struct ph_node *node, uint64_t peer, const char *hub, size_t 
         event->frame.peer = peer;
         event->frame.bytes = ph_text_take(bytes);
         event->frame.attachment = ph_text_take(attachment);
-        ph_host_post_frame(host, event);
+        ph_host_queue_frame(host, event);
+        host->wake_due = true;
     }
     pthread_mutex_unlock(&node->lock);
     return host != NULL;
+}
+
+void ph_node_end_packet(struct ph_node *node)
+{
+    pthread_mutex_lock(&node->lock);
+    for (struct ph_host *host = node->hubs; host; host = host->next) {
+        if (host->wake_due)
+            ph_sched_wake(node->sched, &host->actor);
+        host->wake_due = false;
+    }
+    pthread_mutex_unlock(&node->lock);
 }
 
 /* Tells a new hub of the present peers. */

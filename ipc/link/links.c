@@ -151,6 +151,12 @@ static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub
     pthread_mutex_unlock(&links->serving);
 }
 
+static void mesh_end_packet(void *context)
+{
+    struct ph_links *links = context;
+    ph_node_end_packet(links->node);
+}
+
 static void mesh_error(void *context, const char *endpoint, const char *text, bool usual)
 {
     struct ph_links *links = context;
@@ -181,6 +187,7 @@ static const struct ph_mesh_port mesh_port = {
     .peer_up = mesh_peer_up,
     .peer_down = mesh_peer_down,
     .frame = mesh_frame,
+    .end_packet = mesh_end_packet,
     .name_conflict = mesh_name_conflict,
     .link_error = mesh_error,
 };

@@ -247,10 +247,13 @@ static uint32_t take_frame(struct ph_mesh *mesh, const struct ph_wire_header *he
         return channel;
     }
     ph_mesh_take_ack(mesh, link, header);
+    uint64_t messages = mesh->totals.messages_in;
     if (header->class == PH_WIRE_STREAM)
         ph_mesh_take_stream(mesh, link, header, body);
     else if (header->class == PH_WIRE_HEARTBEAT)
         take_heartbeat(mesh, link, header, body);
+    if (mesh->totals.messages_in != messages && mesh->setup.port->end_packet)
+        mesh->setup.port->end_packet(mesh->setup.context);
     return channel;
 }
 

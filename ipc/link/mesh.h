@@ -59,6 +59,8 @@ struct ph_mesh_port {
      * not copied once more. Most frames have an empty attachment. */
     void (*frame)(void *context, uint64_t peer, const char *hub, size_t hub_length,
                   struct ph_text *bytes, struct ph_text *attachment);
+    /* Follows the calls of `frame` that one ph_mesh_receive has made. May be NULL. */
+    void (*end_packet)(void *context);
     /* Two live nodes have the same name. `refused`: the node at `endpoint` has the name of this
      * one, which was refused; repeated with each attempt to connect. Otherwise this node has
      * refused the one at `endpoint`. */

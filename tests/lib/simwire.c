@@ -171,9 +171,18 @@ static void sim_frame(void *context, uint64_t peer, const char *hub, size_t hub_
     assert_true(told && !told->down);
     ph_text_fini(&node->attachment);
     node->attachment = ph_text_take(attachment);
+    node->amid_packet = true;
     if (node->net->frame)
         node->net->frame(node->net->arg, node, peer, hub, hub_length, ph_text_str(bytes),
                          bytes->length);
+}
+
+static void sim_end_packet(void *context)
+{
+    struct sim_node *node = context;
+    assert_true(node->amid_packet);
+    node->amid_packet = false;
+    node->packets++;
 }
 
 static void sim_clash(void *context, const char *name, const char *endpoint, bool refused)
@@ -200,6 +209,7 @@ static const struct ph_mesh_port sim_port = {
     .peer_up = sim_peer_up,
     .peer_down = sim_peer_down,
     .frame = sim_frame,
+    .end_packet = sim_end_packet,
     .name_conflict = sim_clash,
     .link_error = sim_trouble,
 };
@@ -283,6 +293,7 @@ static void arrive(struct sim_net *net, struct sim_packet *packet)
         ph_mesh_refused(node->mesh, packet->channel, net->now_ms);
     else if (node->mesh)
         ph_mesh_receive(node->mesh, packet->bytes, packet->length, net->now_ms);
+    assert_false(node->amid_packet);
     ph_free(packet);
 }
 

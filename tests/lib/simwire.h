@@ -35,6 +35,8 @@ struct sim_node {
     char clash_name[65], trouble[200];
     uint64_t down_ms;          /* when a peer went down last */
     struct ph_text attachment; /* of the last frame that came */
+    unsigned packets;          /* that have brought frames */
+    bool amid_packet;
 };
 
 struct sim_net {

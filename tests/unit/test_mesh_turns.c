@@ -224,6 +224,19 @@ static void flood_near_the_limit_leaves_no_room(void **state)
     sim_destroy(pair.net);
 }
 
+/* The receiver is told once that the small messages of a packet are complete. */
+static void small_messages_share_a_packet(void **state)
+{
+    (void)state;
+    struct pair pair;
+    begin(&pair, (struct ph_mesh_setup){0});
+    send_some(&pair, A, PH_LINK_STREAM, 3, 10);
+    send_some(&pair, B, PH_LINK_STREAM, 2, 10);
+    assert_true(sim_until(pair.net, 100, has_all, &pair));
+    assert_int_equal(pair.net->nodes[0].packets, 1);
+    sim_destroy(pair.net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +247,7 @@ int main(void)
         cmocka_unit_test(single_hub_and_its_node_keep_one_order),
         cmocka_unit_test(lasting_flood_leaves_room),
         cmocka_unit_test(flood_near_the_limit_leaves_no_room),
+        cmocka_unit_test(small_messages_share_a_packet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
