@@ -18,7 +18,7 @@
  *
  *   spare      it has no slot, and waits for `hired`
  *   serving    it runs actors of its slot, or steals some from other slots; without work it
- *              searches for a while, then sleeps on `parked`
+ *              may search for a while, then sleeps on `parked`
  *   replaced   its handler is slow, and the watchdog has given the slot to another thread: when
  *              the handler returns it becomes a spare one
  */
@@ -47,7 +47,8 @@ enum {
     SPARES_MAX = 256,
     STEAL_BITE = 16,
     STREAK_MAX = 32, /* runs; the watchdog's next sample ends a streak, too */
-    SPINS = 300,     /* searches before a worker sleeps: about 10 us */
+    SPINS = 300,     /* looks of a search, before a worker sleeps: about 10 us */
+    SKIPS_MAX = 15,  /* searches that a worker leaves out after one that found nothing */
     /* Interval of the watchdog's samples. A slow handler is seen after 12 to 16 ms. */
     WATCH_TICK_MS = 4,
     SLOW_TICKS = (PH_HANDLER_SLOW_MS + WATCH_TICK_MS - 1) / WATCH_TICK_MS,
@@ -85,7 +86,8 @@ struct worker {
      * a wake could reach the wrong thread. */
     _Alignas(PH_CACHE_LINE) atomic_uint parked; /* 1 while it sleeps because its slot has no work */
     atomic_uint hired;                          /* 1 when a spare thread has got a slot */
-    _Atomic uint64_t parks;
+    _Atomic uint64_t parks, searches;
+    unsigned skips, skips_left; /* after its last search; see search */
     struct worker *next_spare;
     /* Only for the worker of the system lane: the user slots to wake after the present run, a bit
      * for each. */
@@ -174,6 +176,16 @@ static struct ph_actor *steal_next(struct ph_sched *sched)
         actor = owner ? take_next(owner) : NULL; /* the threads start one by one */
     }
     return actor;
+}
+
+static bool any_has_next(struct ph_sched *sched)
+{
+    for (unsigned i = 1; i < sched->slot_count; i++) {
+        struct worker *owner = atomic_load_explicit(&sched->slots[i].owner, memory_order_acquire);
+        if (owner && atomic_load_explicit(&owner->next, memory_order_relaxed))
+            return true;
+    }
+    return false;
 }
 
 static struct ph_actor *find_work(struct ph_sched *sched, struct slot *own)
@@ -426,9 +438,8 @@ static void park(struct worker *worker, struct slot *slot)
 
 /* Searches for work before the thread sleeps, because waking it costs 500 times as much as one
  * look. The next actor of another worker is the last resort: it usually runs in a moment. */
-static __attribute__((noinline)) struct ph_actor *search(struct worker *worker, struct slot *slot)
+static struct ph_actor *spin(struct ph_sched *sched, struct slot *slot)
 {
-    struct ph_sched *sched = worker->sched;
     bool user = slot->lane == PH_LANE_USER;
     struct ph_actor *actor = NULL;
     if (user)
@@ -441,6 +452,21 @@ static __attribute__((noinline)) struct ph_actor *search(struct worker *worker, 
     if (user)
         atomic_fetch_sub_explicit(&sched->searching, 1, memory_order_relaxed);
     return actor || !user ? actor : steal_next(sched);
+}
+
+/* A search that finds nothing keeps the processor from the threads that this one has just woken. So
+ * each one in a row doubles the number of those that are left out. */
+static __attribute__((noinline)) struct ph_actor *search(struct worker *worker, struct slot *slot)
+{
+    if (worker->skips_left && (slot->lane == PH_LANE_SYSTEM || !any_has_next(worker->sched))) {
+        worker->skips_left--;
+        return NULL;
+    }
+    atomic_fetch_add_explicit(&worker->searches, 1, memory_order_relaxed);
+    struct ph_actor *actor = spin(worker->sched, slot);
+    worker->skips = actor ? 0 : worker->skips < SKIPS_MAX ? 2 * worker->skips + 1 : SKIPS_MAX;
+    worker->skips_left = worker->skips;
+    return actor;
 }
 
 static struct ph_actor *choose(struct worker *worker, struct slot *slot)
@@ -756,5 +782,6 @@ void ph_sched_stats(const struct ph_sched *sched_const, struct ph_sched_stats *s
     for (unsigned i = 0; i < count; i++) {
         stats->runs += atomic_load_explicit(&sched->workers[i]->seq, memory_order_relaxed);
         stats->parks += atomic_load_explicit(&sched->workers[i]->parks, memory_order_relaxed);
+        stats->searches += atomic_load_explicit(&sched->workers[i]->searches, memory_order_relaxed);
     }
 }

@@ -10,8 +10,8 @@
  * Hubs have a worker of their own (the system lane), so that they never wait behind user code or
  * bulk work, which run on the other workers. If a handler occupies a worker for PH_HANDLER_SLOW_MS,
  * a spare thread takes over that worker's queue until the handler returns, and the actor's class is
- * told (`slow`). Workers without work search for some microseconds, then sleep on a futex, so that
- * an idle node uses no processor time.
+ * told (`slow`). Workers without work sleep on a futex, so that an idle node uses no processor
+ * time. They first search for some microseconds, but less often if that finds nothing.
  *
  * The tests have another implementation of this header. It runs one actor at a time, chosen by a
  * seeded generator, so that a run can be repeated. This is possible because an actor gives up its
@@ -95,7 +95,7 @@ int ph_sched_worker(void);
 
 struct ph_sched_stats {
     unsigned workers, spares; /* present number of threads */
-    uint64_t runs, parks, slow;
+    uint64_t runs, parks, searches, slow;
 };
 void ph_sched_stats(const struct ph_sched *, struct ph_sched_stats *);
 

@@ -517,6 +517,40 @@ static void actor_woken_by_a_replaced_thread_runs(void **state)
     test_free(arena);
 }
 
+/* ---- Searching ----------------------------------------------------------------------------- */
+
+struct sleeps {
+    struct ph_sched *sched;
+    uint64_t count;
+};
+
+static bool have_slept(void *arg)
+{
+    const struct sleeps *sleeps = arg;
+    struct ph_sched_stats stats;
+    ph_sched_stats(sleeps->sched, &stats);
+    return stats.parks >= sleeps->count;
+}
+
+/* If work only comes once the worker sleeps, it searches rarely. But it tries again now and then.
+ */
+static void vain_searches_become_rare(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 320 };
+    struct arena *arena = create_arena(1);
+    struct sleeps sleeps = {arena->sched, 2};
+    struct ph_sched_stats stats;
+    for (unsigned i = 0; i < ROUNDS; i++, sleeps.count++) {
+        assert_true(eventually(have_slept, &sleeps, SOON_MS));
+        ph_sched_wake(arena->sched, &arena->actors[0].actor);
+    }
+    ph_sched_stats(arena->sched, &stats);
+    assert_in_range(stats.searches, ROUNDS / 20, ROUNDS / 10);
+    ph_sched_destroy(arena->sched);
+    test_free(arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -531,6 +565,7 @@ int main(void)
         cmocka_unit_test(woken_actor_runs_next),
         cmocka_unit_test(actor_woken_by_a_blocked_one_runs),
         cmocka_unit_test(actor_woken_by_a_replaced_thread_runs),
+        cmocka_unit_test(vain_searches_become_rare),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
