@@ -354,6 +354,11 @@ void ph_sched_wake(struct ph_sched *sched, struct ph_actor *actor)
         schedule(sched, actor);
 }
 
+void ph_sched_flush(struct ph_sched *sched)
+{
+    unpark_owed(worker_of(sched));
+}
+
 void ph_sched_kill(struct ph_sched *sched, struct ph_actor *actor)
 {
     (void)sched;

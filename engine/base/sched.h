@@ -78,6 +78,10 @@ void ph_actor_init(struct ph_actor *, const struct ph_actor_class *class);
  * meanwhile. */
 void ph_sched_wake(struct ph_sched *, struct ph_actor *);
 
+/* Only in a run on the system lane. Sleeping workers learn of the actors that such a run has woken
+ * when it ends, or by this call. */
+void ph_sched_flush(struct ph_sched *);
+
 /* Takes an idle actor, so that the caller can do its work in place of a run. Returns false if it is
  * not idle. Wakes and a kill take effect when any thread releases it. With `more` it runs then in
  * any case. */

@@ -303,18 +303,22 @@ int ph_host_await_journal(struct ph_host *host, struct ph_waiter *waiter)
 }
 
 /* Ends a batch: publishes the snapshot, then completes ops, so that callers find their own changes.
- * Requests that only read, which a console sends all the time, wake nobody who waits for
- * changes. */
+ * Requests that only read, which a console sends all the time, wake nobody who waits for changes.
+ *
+ * Each thread that is woken may take the processor. So the workers come first, whose reports the
+ * hub waits for, and the links last, which wake a chain of others. */
 static void end_batch(struct ph_host *host, bool changed, bool report_follows)
 {
     ph_host_free_places(host);
     bool news = changed && ph_host_publish(host);
     if (is_reading(host) && !host->hub.cluster->journal.restoring)
         end_reading(host);
+    ph_module_batch_flush(&host->hub.child_host);
+    ph_sched_flush(host->node->sched);
     ph_hub_end_batch(&host->hub);
-    ph_host_end_frames(host, report_follows);
     if (news)
         ph_waitlist_wake(&host->changes);
+    ph_host_end_frames(host, report_follows);
 }
 
 /* The reports and answers that are to come for the children here. */
@@ -416,7 +420,6 @@ static bool run_host(struct ph_actor *actor)
     }
     if (done || host->held.count)
         end_batch(host, changed, expects_report(host, starting));
-    ph_module_batch_flush(&host->hub.child_host);
     if (!host->hub.stopped && ph_supply_claim_refill())
         begin_bulk(host, refill_supply, NULL);
     /* A stall within a step makes no alarm late, since the next one is set after it. */
