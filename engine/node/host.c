@@ -143,13 +143,14 @@ static const struct ph_trace_port trace_port = {
 /* ---- The actor ----------------------------------------------------------------------------- */
 
 /* Measures the steps of a run, by the clock and by the thread's processor time. Reading the
- * processor time is a system call. So it is read once in a run and after long steps, and the clock
- * is used for short ones. */
+ * processor time is a system call. So it is read after long steps, and the clock is used for short
+ * ones. A run leaves a reading to the next one, since nobody waits for its end. */
 struct step_clock {
     uint64_t now_ns;
-    uint64_t cpu_ns;   /* processor time when it was last read; 0: not yet in this run */
+    uint64_t cpu_ns;   /* processor time when it was last read; 0: unknown */
     uint64_t since_ns; /* duration of the steps since then, by the clock */
     uint64_t touched;  /* directory entries handled before the step */
+    bool needed;       /* a step of this run may have been long */
 };
 
 static uint64_t entries_touched(const struct ph_host *host)
@@ -161,6 +162,7 @@ static void begin_step(const struct ph_host *host, struct step_clock *clock, boo
 {
     if (may_be_long && !clock->cpu_ns)
         clock->cpu_ns = ph_thread_cpu_ns();
+    clock->needed |= may_be_long;
     clock->touched = entries_touched(host);
 }
 
@@ -174,7 +176,8 @@ static uint64_t step_cpu_ns(struct step_clock *clock, uint64_t ns)
     uint64_t before_ns = clock->cpu_ns + clock->since_ns;
     clock->cpu_ns = ph_thread_cpu_ns();
     clock->since_ns = 0;
-    return clock->cpu_ns > before_ns ? clock->cpu_ns - before_ns : 0;
+    uint64_t used_ns = clock->cpu_ns > before_ns ? clock->cpu_ns - before_ns : 0;
+    return used_ns < ns ? used_ns : ns; /* it includes what the thread did between two runs */
 }
 
 static void end_step(struct ph_host *host, struct step_clock *clock, enum ph_event_type type,
@@ -379,7 +382,7 @@ static void note_last_generation(const struct ph_host *host)
 static bool run_host(struct ph_actor *actor)
 {
     struct ph_host *host = ph_container_of(actor, struct ph_host, actor);
-    struct step_clock clock = {.now_ns = ph_now_ns()};
+    struct step_clock clock = {.now_ns = ph_now_ns(), .cpu_ns = host->node->lane_cpu_ns};
     uint64_t began_ms = clock.now_ns / 1000000;
     uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
@@ -429,6 +432,7 @@ static bool run_host(struct ph_actor *actor)
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
     set_alarm(host, clock.now_ns / 1000000);
+    host->node->lane_cpu_ns = clock.needed ? ph_thread_cpu_ns() : 0;
     return ph_host_end_run(host, clock.now_ns / 1000000) ||
            ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }

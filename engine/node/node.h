@@ -39,6 +39,8 @@ struct ph_node {
     struct ph_modules *modules;
     struct ph_state_dir *state; /* state directory; NULL: the node keeps nothing on disk */
     struct ph_restart_queue restart_queue; /* all hubs share the restart rate */
+    /* Processor time of the hubs' thread after its last run; 0: unknown. Only for that thread. */
+    uint64_t lane_cpu_ns;
     /* No port: no links. This and the next two change under `creating`. A hub reads the binding
      * only after it was told of it, at its creation or by PH_EVENT_LINKED. */
     struct ph_links_port_binding links;

@@ -507,6 +507,32 @@ static void long_request_is_the_longest_step(void **state)
     real_end(hub, node);
 }
 
+static void sleep_a_while(const struct ph_hub *hub, struct ph_text *reply)
+{
+    struct ph_waiter waiter;
+    (void)hub, (void)reply;
+    ph_waiter_init(&waiter);
+    assert_int_equal(ph_waiter_sleep(&waiter, ph_now_ms() + BUSY_NS / 1000000), PH_ETIMEOUT);
+}
+
+/* A step without a processor is not charged for the work of another hub on the same thread. */
+static void step_is_charged_only_its_own_time(void **state)
+{
+    (void)state;
+    struct ph_node *node = real_node(1);
+    struct ph_hub *busy = real_hub(node, "busy", ""), *hub = real_hub(node, "stalled", "");
+    struct ph_stats_sum sum;
+    struct ph_op *op;
+    assert_int_equal(ph_hub_inspect(busy, keep_busy, &op), 0);
+    assert_int_equal(real_finish(op), 0);
+    assert_int_equal(ph_hub_inspect(hub, sleep_a_while, &op), 0);
+    assert_int_equal(real_finish(op), 0);
+    ph_stats_read(ph_host_of(hub)->stats, &sum);
+    assert_true(sum.max_cpu_ns < BUSY_NS / 2);
+    ph_hub_put(busy);
+    real_end(hub, node);
+}
+
 static size_t first_node(const char *id, const struct ph_candidate *nodes, size_t count)
 {
     (void)id, (void)nodes, (void)count;
@@ -558,6 +584,7 @@ int main(void)
         cmocka_unit_test(hubs_end_while_their_children_report),
         cmocka_unit_test(a_backlog_of_events_keeps_its_order),
         cmocka_unit_test(long_request_is_the_longest_step),
+        cmocka_unit_test(step_is_charged_only_its_own_time),
         cmocka_unit_test(listener_hears_events_until_it_is_removed),
         cmocka_unit_test(strategy_without_all_functions_is_refused),
     };
