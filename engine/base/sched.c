@@ -494,7 +494,8 @@ static bool serve_slot(struct worker *worker, struct slot *slot)
         if (actor) {
             run_actor(worker, actor);
             unpark_owed(worker);
-        } else if (atomic_load_explicit(&sched->stopping, memory_order_acquire)) {
+        } else if (atomic_load_explicit(&sched->stopping, memory_order_acquire) &&
+                   !has_work(sched, slot)) { /* it may have come since the last look */
             return false;
         } else {
             park(worker, slot);
