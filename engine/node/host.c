@@ -432,7 +432,8 @@ static bool run_host(struct ph_actor *actor)
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
     set_alarm(host, clock.now_ns / 1000000);
-    host->node->lane_cpu_ns = clock.needed ? ph_thread_cpu_ns() : 0;
+    /* A hub that has ended may be freed on this thread, which is not the work of the next one. */
+    host->node->lane_cpu_ns = clock.needed && !host->hub.stopped ? ph_thread_cpu_ns() : 0;
     return ph_host_end_run(host, clock.now_ns / 1000000) ||
            ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }
