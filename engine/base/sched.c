@@ -89,8 +89,8 @@ struct worker {
     _Atomic uint64_t parks, searches;
     unsigned skips, skips_left; /* after its last search; see search */
     struct worker *next_spare;
-    /* Only for the worker of the system lane: the user slots to wake after the present run, a bit
-     * for each. */
+    /* Only for the worker of the system lane: the user slots to wake after the present run or at
+     * ph_sched_flush, a bit for each. */
     uint64_t owed;
 };
 

@@ -30,7 +30,7 @@ struct ph_open_batch {
 /* Hub's actor: the child has got an order. A full batch leaves at once. */
 void ph_module_batch_add(struct ph_module_child *);
 
-/* Hub's actor, at the end of each run: gives the open batch to a worker. */
+/* Hub's actor, after the last step of a run: gives the open batch to a worker. */
 void ph_module_batch_flush(struct ph_child_host *);
 
 #endif

@@ -170,7 +170,7 @@ void ph_hub_snapshot(const struct ph_hub *, struct ph_status *);
 
 /* Ends a batch of steps, after the host has published its snapshot: sends the updates for other
  * members that have accumulated, and completes ops. So a caller finds the result of its own
- * request. */
+ * request. Gives no order to a child, because those of the batch have left already. */
 void ph_hub_end_batch(struct ph_hub *);
 
 /* ---- Shared by the files of the hub -------------------------------------------------------- */
