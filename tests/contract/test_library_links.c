@@ -394,6 +394,24 @@ static void ended_hub_refuses_requests(void **state)
     end(&two);
 }
 
+/* A frame wakes its hub. If it waited for the hub's next heartbeat, these would take minutes. */
+static void calls_wait_for_no_heartbeat(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    run(one.shell, "wait nodes = 2 ; wait settled = true ; drain n1 ; start c module=counter",
+        NULL);
+    uint64_t deadline_ms = eventually_now_ms() + SOON_MS;
+    for (unsigned i = 0; i < 1000; i++) {
+        run(one.shell, "call c get", "0\n");
+        assert_true(eventually_now_ms() < deadline_ms);
+    }
+    end(&one);
+    end(&two);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -411,6 +429,7 @@ int main(void)
         cmocka_unit_test(messages_outlast_a_restart),
         cmocka_unit_test(program_that_ends_gets_no_messages),
         cmocka_unit_test(ended_hub_refuses_requests),
+        cmocka_unit_test(calls_wait_for_no_heartbeat),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
