@@ -507,28 +507,26 @@ static void long_request_is_the_longest_step(void **state)
     real_end(hub, node);
 }
 
-static void sleep_a_while(const struct ph_hub *hub, struct ph_text *reply)
-{
-    struct ph_waiter waiter;
-    (void)hub, (void)reply;
-    ph_waiter_init(&waiter);
-    assert_int_equal(ph_waiter_sleep(&waiter, ph_now_ms() + BUSY_NS / 1000000), PH_ETIMEOUT);
-}
-
 /* A step without a processor is not charged for the work of another hub on the same thread. */
 static void step_is_charged_only_its_own_time(void **state)
 {
     (void)state;
-    struct ph_node *node = real_node(1);
+    struct barrier barrier = {.armed = true};
+    struct ph_node *node =
+        real_node_with((struct ph_node_config){.trace = blocking_trace, .trace_arg = &barrier});
     struct ph_hub *busy = real_hub(node, "busy", ""), *hub = real_hub(node, "stalled", "");
     struct ph_stats_sum sum;
     struct ph_op *op;
     assert_int_equal(ph_hub_inspect(busy, keep_busy, &op), 0);
     assert_int_equal(real_finish(op), 0);
-    assert_int_equal(ph_hub_inspect(hub, sleep_a_while, &op), 0);
+    const struct ph_dispatch_options locks = {.lock = &(struct ph_lock_options){.level = 10}};
+    assert_int_equal(ph_dispatch(hub, "stop-here", NULL, &locks, &op, NULL), 0);
+    assert_true(eventually(somebody_is_inside, &barrier, REAL_SOON_MS));
+    keep_busy(NULL, NULL); /* this thread works, while the step waits */
+    barrier.let_go = true;
     assert_int_equal(real_finish(op), 0);
     ph_stats_read(ph_host_of(hub)->stats, &sum);
-    assert_true(sum.max_cpu_ns < BUSY_NS / 2);
+    assert_true(sum.max_ns > BUSY_NS / 2 && sum.max_cpu_ns < BUSY_NS / 2);
     ph_hub_put(busy);
     real_end(hub, node);
 }
