@@ -551,6 +551,105 @@ static void vain_searches_become_rare(void **state)
     test_free(arena);
 }
 
+/* A handler that wakes two actors and then blocks. The first becomes the next actor of its worker.
+ * The second wakes the other worker, and notes the figures. */
+struct fan {
+    struct arena *arena;
+    struct blocking handler;
+    struct ph_actor second;
+    struct ph_sched_stats at_second, at_sleep;
+    atomic_bool noted, lingered;
+    bool first_ran;
+    bool was_queued; /* the first, since a sample of the watchdog had ended the worker's streak */
+};
+
+static bool run_fan(struct ph_actor *actor)
+{
+    struct fan *fan = ph_container_of(actor, struct fan, handler.actor);
+    ph_sched_wake(fan->arena->sched, &fan->arena->actors[1].actor);
+    ph_sched_wake(fan->arena->sched, &fan->second);
+    return run_blocking(actor);
+}
+
+static void fan_lingers(struct ph_actor *actor)
+{
+    ph_container_of(actor, struct fan, handler.actor)->lingered = true;
+}
+
+static bool run_second(struct ph_actor *actor)
+{
+    struct fan *fan = ph_container_of(actor, struct fan, second);
+    ph_sched_stats(fan->arena->sched, &fan->at_second);
+    fan->was_queued = has_run(&fan->arena->actors[1]);
+    fan->noted = true;
+    return false;
+}
+
+static const struct ph_actor_class fan_class = {
+    .lane = PH_LANE_USER,
+    .run = run_fan,
+    .dead = never_dead,
+    .lingers = fan_lingers,
+};
+static const struct ph_actor_class second_class = {
+    .lane = PH_LANE_USER,
+    .run = run_second,
+    .dead = never_dead,
+};
+
+static bool other_worker_sleeps(void *arg)
+{
+    struct fan *fan = arg;
+    if (!fan->noted)
+        return false;
+    ph_sched_stats(fan->arena->sched, &fan->at_sleep);
+    return fan->at_sleep.parks > fan->at_second.parks;
+}
+
+/* Two workers that have searched in vain many times, and sleep. */
+static struct arena *create_tired_arena(void)
+{
+    struct arena *arena = create_arena(2);
+    struct sleeps sleeps = {arena->sched, 3};
+    for (unsigned i = 2; i < ACTORS; i++, sleeps.count++) {
+        assert_true(eventually(have_slept, &sleeps, SOON_MS));
+        ph_sched_wake(arena->sched, &arena->actors[i].actor);
+    }
+    assert_true(eventually(have_slept, &sleeps, SOON_MS));
+    return arena;
+}
+
+/* False: the watchdog has stepped in, so the figures say nothing of the workers. */
+static bool fans_out_unwatched(void *arg)
+{
+    struct fan *fan = arg;
+    *fan = (struct fan){.arena = create_tired_arena()};
+    ph_actor_init(&fan->handler.actor, &fan_class);
+    ph_actor_init(&fan->second, &second_class);
+    ph_sched_wake(fan->arena->sched, &fan->handler.actor);
+    assert_true(eventually(other_worker_sleeps, fan, SOON_MS));
+    fan->first_ran = has_run(&fan->arena->actors[1]);
+    ph_sched_stats(fan->arena->sched, &fan->at_sleep);
+    bool unwatched = !fan->lingered && !fan->at_sleep.slow && !fan->was_queued;
+    fan->handler.let_go = true;
+    ph_sched_destroy(fan->arena->sched);
+    test_free(fan->arena);
+    return unwatched;
+}
+
+/* A worker that leaves out searches still takes the next actor of a busy one. After that success it
+ * searches once more before it sleeps. Several rounds, since every 16th search is made anyway. */
+static void next_actor_of_a_busy_worker_is_searched_for(void **state)
+{
+    (void)state;
+    struct fan fan;
+    for (unsigned round = 0; round < 3; round++) {
+        assert_true(eventually(fans_out_unwatched, &fan, SOON_MS));
+        assert_true(fan.first_ran);
+        assert_int_equal(fan.at_sleep.searches - fan.at_second.searches, 2);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -566,6 +665,7 @@ int main(void)
         cmocka_unit_test(actor_woken_by_a_blocked_one_runs),
         cmocka_unit_test(actor_woken_by_a_replaced_thread_runs),
         cmocka_unit_test(vain_searches_become_rare),
+        cmocka_unit_test(next_actor_of_a_busy_worker_is_searched_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
