@@ -259,7 +259,7 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_quorum_size before = own_size(cluster);
-    cluster->quorum.behind = false;
+    cluster->quorum.behind = 0;
     cluster->quorum.apart = 0;
     cluster->quorum.rest_fenced = ph_quorum_reaches_only_fenced(hub);
     ph_quorum_note_taken_in(cluster);
@@ -267,6 +267,10 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
         learn_sizes(hub, anew);
     if (by_majority(hub))
         ph_quorum_remember_lost(hub);
+    if (!cluster->quorum.behind)
+        cluster->quorum.behind_ms = 0;
+    else if (!cluster->quorum.behind_ms)
+        cluster->quorum.behind_ms = hub->now_ms;
     if (anew)
         grow(hub);
     if (ph_rule_applies(&hub->options))

@@ -69,9 +69,11 @@ struct ph_quorum_change {
     uint64_t guest_ms;
     bool seated;      /* that size counts this guest: it is the number of nodes in view */
     bool waits;       /* for a larger hub, with its view: see ph_quorum_is_taken_in */
-    bool behind;      /* a larger hub is known, which has yet to accept this node */
+    uint16_t behind;  /* a member of a larger hub that has yet to accept this node; 0: none */
     bool rest_fenced; /* see ph_quorum_reaches_only_fenced */
     uint64_t apart;   /* votes needed since that hub was lost; 0: none was */
+    /* Since when it is `behind`; 0: it is not; PH_NEVER: that was reported. */
+    uint64_t behind_ms;
     /* This node leaves, and its heartbeats say so from then on; 0: it does not. */
     uint64_t parts_ms;
     /* The size that it leaves to the others; clock 0: not written yet. */
@@ -113,6 +115,9 @@ void ph_quorum_learn(struct ph_hub *, bool anew);
  * That ends the wait, too, or two nodes that join at once could wait for each other. A side that
  * may have children also waits a while for fenced nodes that would have no quorum even with it. */
 bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep, bool shared);
+/* A start of this side has to wait. One event says so if a larger hub has not accepted this
+ * node for dead-after. */
+void ph_quorum_report_behind(struct ph_hub *, const struct ph_entry *);
 /* No node outside of the view has a lease: if all members know the size, it is settled, and true
  * is returned. */
 bool ph_quorum_settle(struct ph_hub *);

@@ -92,7 +92,8 @@ static void learn_of_stranger(struct ph_hub *hub, struct ph_member *member)
     if (member->gone && was_alone(cluster, member)) {
         member->hub_generation = 0;
     } else if (hub->now_ms < silent_ms(cluster, member)) {
-        cluster->quorum.behind = true;
+        if (!cluster->quorum.behind)
+            cluster->quorum.behind = member->slot;
         ph_cluster_look_again(cluster, silent_ms(cluster, member));
     } else if (!has_heir(hub, member, member->quorum)) {
         stay_apart(cluster, size_of(cluster, member));
@@ -171,6 +172,24 @@ bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep, bool shared)
     bool waits = ((yet || lost) && !taken_in) || (!shared && lets_gather(hub, keep));
     cluster->quorum.waits = grows && waits && by_majority(hub);
     return !cluster->quorum.waits;
+}
+
+/* Most joins take a few round trips, which is not worth an event. */
+void ph_quorum_report_behind(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    struct ph_quorum_change *quorum = &cluster->quorum;
+    if (!quorum->behind || quorum->behind_ms == PH_NEVER)
+        return;
+    if (hub->now_ms < quorum->behind_ms + cluster->dead_after_ms) {
+        ph_due_touch_at(hub, entry, quorum->behind_ms + cluster->dead_after_ms);
+        return;
+    }
+    quorum->behind_ms = PH_NEVER;
+    ph_hub_record(hub, "children_withheld", "", 0,
+                  "this node starts none, such as %s, until the hub of %s lets it in: look for a "
+                  "lock there, or for a node of that hub which this one does not reach",
+                  entry->id, cluster->members[quorum->behind]->info.name);
 }
 
 /* Does the size that this node has adopted count every node that it knows of? No size counts a node

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -149,6 +150,78 @@ static void quorum_reset_starts_withheld_children(void **state)
     fake_submit(fc_hub(c, 1), fake_event(fc_hub(c, 1), PH_EVENT_QUORUM, &op));
     assert_int_equal(fc_wait(c, op, 1000), 0);
     expect_union(c, 2);
+}
+
+/* n3 joins the hub of n1 and n2, whose locks keep it out for so long. Meanwhile it is asked to
+ * start `ids`, unless that is NULL. Returns how often it has reported a wait so far. */
+static size_t join_after_lock(struct fake_cluster *c, const char *ids)
+{
+    for (unsigned node = 0; node < 2; node++)
+        fake_lock(fc_hub(c, node), "people", 10, LONG_MS);
+    if (c->nodes[2]) {
+        assert_int_equal(fc_wait(c, fc_join(c, 2), 1000), 0);
+        fc_link_all(c);
+    } else {
+        begin(c, 0x04, ALL);
+    }
+    run(c, 500);
+    if (ids)
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 2), ids, "module=counter"), 2 * LONG_MS),
+                         0);
+    run(c, LONG_MS + 1000);
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), LONG_MS), 0);
+    return fake_count_records(fc_hub(c, 2), "children_withheld");
+}
+
+/* A start on a node that a larger hub does not let in waits, and one event says for whom. The hub's
+ * own children are no reason for it. */
+static void start_that_waits_for_a_join_is_reported(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(false);
+    found(c, 0x03);
+    assert_int_equal(join_after_lock(c, NULL), 0);
+    assert_int_equal(join_after_lock(c, "b-[1..12]"), 1);
+    assert_int_equal(join_after_lock(c, "c-[1..12]"), 2);
+    const char *said = fake_last(fc_hub(c, 2), "children_withheld", "")->text;
+    assert_true(strstr(said, "such as c-") && strstr(said, "the hub of n1"));
+    fc_destroy(c);
+}
+
+/* A node joins a hub, which then joins a still larger one. Locks keep it out for so long each time,
+ * while it is asked to start children. Returns how often it has reported a wait. */
+static size_t join_twice(uint64_t lock_ms)
+{
+    struct fake_cluster *c = create(false);
+    const unsigned hubs[] = {0x02, 0x1c};
+    found(c, hubs[0]);
+    found(c, hubs[1]);
+    found(c, 0x01);
+    for (unsigned met = 0; met < 2; met++) {
+        for (unsigned node = 1; node < FC_NODES; node++)
+            if (hubs[met] >> node & 1)
+                fake_lock(fc_hub(c, node), "people", 10, lock_ms);
+        if (met)
+            fc_link_all(c);
+        else
+            fc_link(c, 0, 1);
+        run(c, 500);
+        struct ph_op *op =
+            fake_start(fc_hub(c, 0), met ? "b-[1..12]" : "a-[1..12]", "module=counter");
+        assert_int_equal(fc_wait(c, op, 2 * LONG_MS), 0);
+        run(c, 1000);
+    }
+    size_t reports = fake_count_records(fc_hub(c, 0), "children_withheld");
+    fc_destroy(c);
+    return reports;
+}
+
+/* Each wait for a join gets its event, unless it is over within dead-after. */
+static void each_long_wait_for_a_join_is_reported(void **state)
+{
+    (void)state;
+    assert_int_equal(join_twice(LONG_MS), 2);
+    assert_int_equal(join_twice(2000), 0);
 }
 
 /* Without a journal nothing of that hub can return. */
@@ -393,6 +466,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(short_contact_doubles_no_child),
         cmocka_unit_test(foreign_children_outwait_all_who_met_their_hub),
         cmocka_unit_test(quorum_reset_starts_withheld_children),
+        cmocka_unit_test(start_that_waits_for_a_join_is_reported),
+        cmocka_unit_test(each_long_wait_for_a_join_is_reported),
         cmocka_unit_test(children_of_a_hub_that_has_ended_are_taken_over),
         cmocka_unit_test(minority_brings_no_title),
         cmocka_unit_test(move_in_doubt_waits_for_its_title),
