@@ -12,6 +12,7 @@
  *   a higher number         it has arrived early, and waits for the missing ones
  *   a number given up       it is delivered late
  *   another lower number    it is a duplicate, and dropped
+ *   a *tally*               no message: all up to its number went to a child that is gone
  *
  * A sender begins a new sequence in these cases (renew_stream). If it *follows* the previous one,
  * each message names that and its last number, and waits until it is complete.
@@ -267,11 +268,16 @@ static void advance(struct ph_hub *hub, struct ph_mail *mail, struct ph_sequence
     sequence->since_ms = sequence->early ? hub->now_ms : 0;
 }
 
-static void skip_to(struct ph_hub *hub, struct ph_sequence *sequence, uint64_t number)
+static void pass_over(struct ph_sequence *sequence, uint64_t number)
 {
     if (!sequence->skipped)
         sequence->skipped = sequence->expected;
     sequence->expected = sequence->skipped_to = number;
+}
+
+static void skip_to(struct ph_hub *hub, struct ph_sequence *sequence, uint64_t number)
+{
+    pass_over(sequence, number);
     hub->cluster->mail.gaps++;
 }
 
@@ -396,6 +402,23 @@ static void begin_sequence_anew(struct ph_hub *hub, struct ph_mail *mail,
         renew_sequence(hub, sequence, stream);
 }
 
+/* No message has a last number of a previous sequence without that sequence. */
+static bool is_tally(const struct ph_routed_message *message)
+{
+    return !message->box && !message->after && message->after_sent;
+}
+
+static void take_tally(struct ph_hub *hub, struct ph_mail *mail, struct ph_sequence *sequence,
+                       const struct ph_routed_message *tally, struct ph_routed_messages *due)
+{
+    while (sequence->early && !is_before(tally, sequence->early))
+        give_up_gap(hub, mail, sequence, due);
+    if (tally->stream != sequence->stream || tally->number < sequence->expected)
+        return;
+    pass_over(sequence, tally->number + 1);
+    advance(hub, mail, sequence, due);
+}
+
 /* The table at the head of this file lists the cases. */
 void ph_order_receive(struct ph_hub *hub, struct ph_mail *mail,
                       const struct ph_routed_message *message, struct ph_routed_messages *due)
@@ -406,7 +429,9 @@ void ph_order_receive(struct ph_hub *hub, struct ph_mail *mail,
     bool late = message->stream == sequence->stream && message->number < sequence->expected;
     bool skipped =
         late && message->number < sequence->skipped_to && message->number >= sequence->skipped;
-    if (message->stream < sequence->stream || skipped) {
+    if (is_tally(message)) {
+        take_tally(hub, mail, sequence, message, due);
+    } else if (message->stream < sequence->stream || skipped) {
         ph_routed_messages_add(due, message); /* it was given up */
     } else if (late) {
         drop_double(hub, message);
@@ -534,6 +559,22 @@ void ph_order_take_early(struct ph_hub *hub, struct ph_mail *mail,
         while (sequence->early)
             take_first_early(hub, mail, sequence, messages);
         drop_sequence(mail, sequence);
+    }
+}
+
+/* An older node takes a tally for a dropped message, and would then drop that message if it came
+ * late. So there is none for a number that was only given up. */
+void ph_order_add_tallies(const struct ph_hub *hub, struct ph_mail *mail)
+{
+    for (struct ph_sequence *sequence = mail->sequences; sequence; sequence = sequence->next) {
+        const struct ph_routed_message tally = {
+            .origin = sequence->origin,
+            .stream = sequence->stream,
+            .number = sequence->expected - 1,
+            .after_sent = 1,
+        };
+        if (is_used(hub, sequence) && tally.number && sequence->expected != sequence->skipped_to)
+            ph_routed_messages_add(&mail->waiting, &tally);
     }
 }
 

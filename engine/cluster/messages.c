@@ -448,6 +448,17 @@ void ph_mail_child_returned(struct ph_entry *entry)
         ph_entry_rare(entry)->mail->anew = false;
 }
 
+/* The senders go on counting, unless this node leaves. Without tallies the new child would wait for
+ * all their earlier messages once it has moved. */
+void ph_mail_pass_on(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
+    if (!mail || hub->cluster->leaving)
+        return;
+    ph_order_add_tallies(hub, mail);
+    file(hub, entry);
+}
+
 void ph_mail_take_sequences(struct ph_hub *hub, struct ph_entry *entry, struct ph_unpack *frame)
 {
     struct ph_unpack at = *frame;

@@ -112,6 +112,8 @@ void ph_mail_take_sequences(struct ph_hub *, struct ph_entry *, struct ph_unpack
 void ph_mail_child_here(struct ph_hub *, struct ph_entry *, bool moved);
 /* The child continues here, although its state was sent to the target of a move. */
 void ph_mail_child_returned(struct ph_entry *);
+/* The child is about to be removed here without a move, so that another node creates it anew. */
+void ph_mail_pass_on(struct ph_hub *, struct ph_entry *);
 /* The way to the child may have changed, so waiting messages are tried again. Moves call this when
  * they pause or resume the child. */
 void ph_mail_look(struct ph_hub *, struct ph_entry *);
@@ -185,6 +187,9 @@ bool ph_order_own_came(struct ph_hub *, struct ph_mail *);
 uint64_t ph_order_give_up(struct ph_hub *, struct ph_mail *, struct ph_routed_messages *due);
 /* Takes all early messages, in order, and forgets the sequences: the child is not here any more. */
 void ph_order_take_early(struct ph_hub *, struct ph_mail *, struct ph_routed_messages *);
+/* Adds a tally for each receive sequence to the waiting messages: its last number, without content.
+ * The receiver of a tally waits for no message up to that number. */
+void ph_order_add_tallies(const struct ph_hub *, struct ph_mail *);
 /* Packs the receive sequences for a move of the child: origin, sequence, next number and range
  * given up of each. Unused ones are left out. */
 void ph_order_pack(const struct ph_hub *, const struct ph_mail *, struct ph_text *);

@@ -298,6 +298,7 @@ static void leave_to_owner(struct ph_hub *hub, struct ph_child *child)
     if (ph_super_stores_state(child))
         ph_hub_record_text(hub, "state_lost", child->id, child->cause,
                            "it does not run, and starts elsewhere without its stored state");
+    ph_mail_pass_on(hub, ph_child_entry(child));
     ph_super_handle(hub, child, &(struct ph_super_call){.event = PH_SUPER_FENCE});
 }
 
