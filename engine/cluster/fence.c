@@ -359,7 +359,8 @@ void ph_cluster_begin_step(struct ph_hub *hub)
 
 /* A member that has just started does not remember to which nodes it gave a lease in its former
  * generation. Until these leases have expired, a node outside of the view may still have one from a
- * quorum that includes such members. */
+ * quorum that includes such members. They go by the times of the member, which may be longer than
+ * those here. */
 bool ph_cluster_may_be_leased_outside(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -369,7 +370,8 @@ bool ph_cluster_may_be_leased_outside(struct ph_hub *hub)
         return false;
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        uint64_t until_ms = member->info.started_ms + cluster->dead_after_ms;
+        uint64_t its_ms = member->times.dead_after_ms, own_ms = cluster->dead_after_ms;
+        uint64_t until_ms = member->info.started_ms + (its_ms > own_ms ? its_ms : own_ms);
         if (!member->info.in_view || hub->now_ms >= until_ms)
             continue;
         outside++;

@@ -12,11 +12,16 @@ static const struct ph_times usual = {.heartbeat_ms = 500, .lease_ms = 2500, .de
 static const struct ph_times slow = {
     .heartbeat_ms = 5000, .lease_ms = 25000, .dead_after_ms = 30000};
 
-static void begin_with(struct fake_cluster *c, unsigned node, struct ph_times times)
+static void begin_unlinked(struct fake_cluster *c, unsigned node, struct ph_times times)
 {
     fc_begin(c, node, c->options);
     fc_hub(c, node)->hub.cluster->dead_after_ms = times.dead_after_ms;
     ph_times_init(fc_hub(c, node)->hub.cluster, times);
+}
+
+static void begin_with(struct fake_cluster *c, unsigned node, struct ph_times times)
+{
+    begin_unlinked(c, node, times);
     fc_link_all(c);
     fc_run(c, LONG_MS);
 }
@@ -70,6 +75,28 @@ static void longer_lease_doubles_no_child(void **state)
     c->doubled = 0;
     fc_split(c, 1);
     fc_run(c, 10000);
+    assert_int_equal(fc_local(c, 1) + fc_local(c, 2), 30);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* n2 restarts and changes sides. It does not remember the long lease that it gave to n1, so n3 has
+ * to wait for the dead-after of n2, not only for its own. */
+static void longer_lease_of_a_restarted_node_is_outwaited(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("partition=majority majority.initial_size=3");
+    restart_with(c, 0, slow);
+    restart_with(c, 1, slow);
+    fc_split(c, 1 << 2);
+    fc_run(c, LONG_MS);
+    c->doubled = 0;
+    fc_kill(c, 1, true);
+    fc_heal(c);
+    fc_split(c, 1 << 0);
+    begin_unlinked(c, 1, slow);
+    fc_link(c, 1, 2);
+    fc_run(c, LONG_MS);
     assert_int_equal(fc_local(c, 1) + fc_local(c, 2), 30);
     assert_int_equal(c->doubled, 0);
     fc_destroy(c);
@@ -146,6 +173,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(change_disturbs_no_child),
         cmocka_unit_test(longer_lease_doubles_no_child),
+        cmocka_unit_test(longer_lease_of_a_restarted_node_is_outwaited),
         cmocka_unit_test(lost_node_leaves_no_short_lease),
         cmocka_unit_test(longer_dead_after_costs_no_member),
         cmocka_unit_test(longer_dead_after_holds_no_view_up),
