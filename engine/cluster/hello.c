@@ -146,6 +146,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     }
     member->connected = true;
     member->gone = member->left = member->remembers = false;
+    ph_times_review(hub); /* those of a member that had left count again */
     member->info.started_ms = hub->now_ms > age_ms ? hub->now_ms - age_ms : 0;
     if (first)
         ph_heartbeat_begin(member);

@@ -66,6 +66,26 @@ static void change_disturbs_no_child(void **state)
     }
 }
 
+/* The node with the shortest times has left. It returns, and a lock keeps it from joining. The
+ * others have to follow its heartbeat all the same, or it would take them for dead. */
+static void node_that_waits_at_a_lock_gets_its_heartbeat(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("");
+    for (unsigned node = 1; node < 3; node++)
+        restart_with(c, node, slow);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), LONG_MS), 0);
+    fc_run(c, LONG_MS);
+    for (unsigned node = 1; node < 3; node++)
+        fake_lock(fc_hub(c, node), "people", 10, 2 * LONG_MS);
+    c->doubled = 0;
+    fc_join(c, 0);
+    fc_run(c, LONG_MS);
+    assert_int_equal(fc_hub(c, 1)->hub.cluster->heartbeat_ms, usual.heartbeat_ms);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 /* The others take its children over after their own dead-after. */
 static void longer_lease_doubles_no_child(void **state)
 {
@@ -172,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(change_disturbs_no_child),
+        cmocka_unit_test(node_that_waits_at_a_lock_gets_its_heartbeat),
         cmocka_unit_test(longer_lease_doubles_no_child),
         cmocka_unit_test(longer_lease_of_a_restarted_node_is_outwaited),
         cmocka_unit_test(lost_node_leaves_no_short_lease),
