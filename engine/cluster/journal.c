@@ -314,8 +314,14 @@ static void tell_leaving_members(struct ph_cluster *cluster)
 static void answered(struct ph_hub *hub, const struct ph_event *event)
 {
     struct ph_journal *journal = journal_of(hub);
-    if (event->journal.done.call <= journal->voided)
+    if (event->journal.done.call <= journal->voided) {
+        /* The port may have dropped a renewal that has begun since, so that one is no try. */
+        if (event->journal.code && !journal->idle) {
+            journal->retried_at_end = false;
+            fail(hub, event->journal.text);
+        }
         return;
+    }
     if (journal->done < journal->size_call && hub->cluster->titles.apply)
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* titles may be given now */
     tell_leaving_members(hub->cluster);

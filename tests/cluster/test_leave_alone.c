@@ -131,6 +131,24 @@ static void leave_that_is_called_off_fills_the_journal_again(void **state)
     fc_destroy(c);
 }
 
+/* The disk is slow to report a fault from before the leave, and drops the renewal behind that. */
+static void late_fault_of_a_disk_ends_no_retries(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals(2, "");
+    c->disks[0].fails = true;
+    fc_start(c, 1, "a-[1..12]");
+    c->stalled = 1;
+    fc_run(c, 1500);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 20000), 0);
+    fc_run(c, 1500);
+    c->stalled = 0;
+    c->disks[0].fails = false;
+    fc_run(c, 3000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "journal_kept"), 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -140,6 +158,7 @@ int main(void)
         cmocka_unit_test(leave_beside_a_drained_node_empties_the_journal),
         cmocka_unit_test(fault_amid_a_refill_is_told),
         cmocka_unit_test(leave_that_is_called_off_fills_the_journal_again),
+        cmocka_unit_test(late_fault_of_a_disk_ends_no_retries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
