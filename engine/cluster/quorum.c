@@ -184,13 +184,23 @@ static void become_guest(struct ph_hub *hub)
     fill_settled(cluster);
 }
 
+/* How far the size grows with the view. Without majority.track_max it only regains its initial
+ * value, which a node loses by its leave; but not if a size was ever written, as by a reset. */
+static uint64_t growth_limit(const struct ph_hub *hub)
+{
+    if (hub->options.majority_track_max)
+        return UINT64_MAX;
+    return hub->cluster->quorum_clock ? 0 : hub->options.majority_initial_size;
+}
+
 /* Has a fenced voter of this hub only met the new nodes of the view first? Then the size grows here
  * just the same, and this node is no guest of one that runs nothing. */
 static bool has_only_grown(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
     return member->counted && (member->flags & PH_HEARTBEAT_FENCED) && !hub->fenced &&
-           hub->options.majority_track_max && member->quorum.clock == cluster->quorum_clock &&
+           member->quorum.size <= growth_limit(hub) &&
+           member->quorum.clock == cluster->quorum_clock &&
            member->quorum.size <= ph_quorum_voters(cluster);
 }
 
@@ -233,7 +243,9 @@ static void grow(struct ph_hub *hub)
         size += is_absent(cluster, cluster->members[slot]);
     if (change->left.clock && voters - 1 > change->left.size)
         change->left.size = voters - 1;
-    if (size > cluster->quorum_max && hub->options.majority_track_max)
+    if (size > growth_limit(hub))
+        size = growth_limit(hub);
+    if (size > cluster->quorum_max)
         take(cluster, (struct ph_quorum_size){size, cluster->quorum_clock});
 }
 

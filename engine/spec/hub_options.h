@@ -62,7 +62,7 @@ struct ph_hub_options {
     uint64_t recovery_wait_ms;       /* see hub/recovery.h; 0: nothing is held back */
     enum ph_partition partition;
     uint64_t majority_initial_size; /* quorum size at the start */
-    uint64_t majority_track_max;    /* 1: the quorum size grows with the hub */
+    uint64_t majority_track_max;    /* 1: the size grows beyond the initial one */
     /* Nodes that a side needs, 0: not set; 1: also before the hub has had so many. */
     uint64_t static_size, static_startup_confirm;
     /* Share of the nodes that a side needs, 0: not set; how long a lost node is one of them. */

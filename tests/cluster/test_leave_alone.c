@@ -149,6 +149,26 @@ static void late_fault_of_a_disk_ends_no_retries(void **state)
     fc_destroy(c);
 }
 
+/* Each node counts from 1 after its leave. Together they count from the initial size again, also if
+ * the size does not grow with the hub. */
+static void nodes_that_have_all_left_get_their_size_back(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        fc_create_settled(3, "partition=majority majority.initial_size=2 majority.track_max=false");
+    struct ph_op *leaves[3];
+    for (unsigned node = 0; node < 3; node++)
+        leaves[node] = fc_leave(c, node);
+    for (unsigned node = 0; node < 3; node++)
+        assert_int_equal(fc_wait(c, leaves[node], 20000), 0);
+    fc_assert_sizes(c, 1);
+    for (unsigned node = 0; node < 3; node++)
+        fc_join(c, node);
+    fc_settle(c);
+    fc_assert_sizes(c, 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -159,6 +179,7 @@ int main(void)
         cmocka_unit_test(fault_amid_a_refill_is_told),
         cmocka_unit_test(leave_that_is_called_off_fills_the_journal_again),
         cmocka_unit_test(late_fault_of_a_disk_ends_no_retries),
+        cmocka_unit_test(nodes_that_have_all_left_get_their_size_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
