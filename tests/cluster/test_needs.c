@@ -1,5 +1,5 @@
 /* Children that depend on children of other nodes (`after=`). */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_ids.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,18 +23,6 @@ static int tear_down(void **state)
 {
     fc_destroy(*state);
     return 0;
-}
-
-/* Finds an id that belongs to that node. */
-static const char *id_at(const struct fake_cluster *c, int node, const char *name, char id[16])
-{
-    for (int i = 0; i < 1000; i++) {
-        snprintf(id, 16, "%s-%d", name, i);
-        if (fc_owner(c, 0, id) == node)
-            return id;
-    }
-    fail_msg("no id belongs to n%d", node + 1);
-    return NULL;
 }
 
 static enum ph_state state_at(const struct fake_cluster *c, unsigned node, const char *id)

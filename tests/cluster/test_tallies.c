@@ -1,23 +1,11 @@
 /* An idle child that is created anew on another node learns how far its senders count. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_ids.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #include <cmocka.h>
-
-/* Finds an id that belongs to that node. */
-static const char *id_at(const struct fake_cluster *c, int node, const char *name, char id[16])
-{
-    for (int i = 0; i < 1000; i++) {
-        snprintf(id, 16, "%s-%d", name, i);
-        if (fc_owner(c, 0, id) == node)
-            return id;
-    }
-    fail_msg("no id belongs to n%d", node + 1);
-    return NULL;
-}
 
 /* `app` gets two messages on n2, where it waits for `db`, or is given up afterwards. */
 static void send_to_idle_child(struct fake_cluster *c, unsigned sender, char *db, char app[16])
