@@ -174,6 +174,8 @@ void ph_cluster_demote(struct ph_hub *, struct ph_entry *);
 bool ph_cluster_is_too_early(struct ph_hub *, const struct ph_entry *);
 /* One such reason: a node has said where the child went, and the row from there has not come. */
 bool ph_cluster_is_on_its_way(struct ph_hub *, const struct ph_entry *);
+/* Another one: a node that is about to join has the child. */
+bool ph_cluster_is_outside(const struct ph_hub *, const struct ph_entry *);
 
 /* ---- reconcile.c ----------------------------------------------------------------------------- */
 

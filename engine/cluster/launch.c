@@ -198,14 +198,17 @@ static bool is_ours(const struct ph_hub *hub, const struct ph_entry *entry)
 }
 
 /* A node that stays outside the view for 2 x dead-after does not receive this node's frames, so it
- * will not join. That time does not run while a lock delays the join, or some node catches up. */
+ * will not join. That time does not run while some node catches up, or a lock delays the join: one
+ * here, or one of a running hub that has yet to take this node in. */
 static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t since_ms =
         member->sync.fed_ms > member->connected_ms ? member->sync.fed_ms : member->connected_ms;
-    if (since_ms < cluster->postponed_ms && ph_member_is_heard(cluster, member, hub->now_ms))
-        since_ms = cluster->postponed_ms;
+    bool keeps_out = cluster->quorum.waits && !(member->flags & PH_HEARTBEAT_FENCED);
+    uint64_t delayed_ms = keeps_out ? hub->now_ms : cluster->postponed_ms;
+    if (since_ms < delayed_ms && ph_member_is_heard(cluster, member, hub->now_ms))
+        since_ms = delayed_ms;
     return ph_member_is_reached(cluster, member, hub->now_ms) &&
            (cluster->view_queued || hub->now_ms - since_ms < 2 * cluster->dead_after_ms);
 }
@@ -241,6 +244,12 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
         has |= ph_directory_placement(cluster->directory, entry, slot) != NULL;
     }
     return has;
+}
+
+bool ph_cluster_is_outside(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    bool comes = false;
+    return ph_entry_first_rcu(entry) && outsider_has(hub, entry, &comes);
 }
 
 /* The child was moved to another node, whose placement update has not arrived yet. It will: that

@@ -40,7 +40,8 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
      * request waits for whoever starts it. */
     if (!entry->has_child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
         !hub->fenced && !ph_hub_guides(hub, spec) && ph_cluster_owner(cluster, entry) == 0 &&
-        !ph_cluster_live_placement(cluster, entry, 0) && !ph_replicas_block(hub, entry)) {
+        !ph_cluster_live_placement(cluster, entry, 0) && !ph_cluster_is_outside(hub, entry) &&
+        !ph_replicas_block(hub, entry)) {
         ph_cluster_launch(hub, entry, &(struct ph_launch){.job = job});
     } else {
         ph_pending_add(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);

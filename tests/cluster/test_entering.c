@@ -1,0 +1,75 @@
+/* A node has said hello, and is not in the view yet. No child runs twice because of that. */
+#include "tests/lib/fakecluster.h"
+
+#include <limits.h>
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "engine/cluster/frames.h"
+
+enum { MEMBER = 0, NEWCOMER = 1, LOCK_MS = 20000 };
+
+static void lock_member(struct fake_cluster *c)
+{
+    assert_int_equal(fc_wait(c, fake_lock(fc_hub(c, MEMBER), "hold", 1, LOCK_MS), 100), 0);
+}
+
+static void assert_end_as_one(struct fake_cluster *c)
+{
+    fc_run(c, LOCK_MS);
+    fc_settle(c);
+    assert_int_equal(c->doubled, 0);
+}
+
+/* ---- Starts ---------------------------------------------------------------------------------- */
+
+/* In a large hub the rows of a node may come long before its intents. */
+static void start_leaves_a_child_that_is_known_only_by_its_row(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(2, "");
+    fc_start(c, NEWCOMER, "web");
+    c->drop[PH_FRAME_INTENTS] = c->drop[PH_FRAME_REPAIRED] = UINT_MAX;
+    fc_link_all(c);
+    fc_run(c, 100);
+    struct ph_op *start = fake_start(fc_hub(c, MEMBER), "web", "");
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, "web"), NEWCOMER);
+    c->drop[PH_FRAME_INTENTS] = c->drop[PH_FRAME_REPAIRED] = 0;
+    fc_break(c, MEMBER, NEWCOMER);
+    assert_int_equal(fc_wait(c, start, 10000), 0);
+    assert_end_as_one(c);
+    fc_destroy(c);
+}
+
+/* With a size that does not grow, a node that has left counts from as many as its former hub. It
+ * has a quorum of its own, however long the lock of that hub keeps it out. */
+static void node_that_is_kept_out_leaves_a_replacement_to_the_hub(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "partition=majority majority.track_max=false");
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_leave(c, NEWCOMER), 10000), 0);
+    lock_member(c);
+    fc_join(c, NEWCOMER);
+    fc_run(c, LOCK_MS / 2);
+    struct ph_op *start = fake_start_with(fc_hub(c, NEWCOMER), id, "args=new", replace);
+    fc_run(c, 1000);
+    assert_int_equal(fc_where(c, id), MEMBER);
+    assert_int_equal(fc_wait(c, start, LOCK_MS), 0);
+    assert_end_as_one(c);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(start_leaves_a_child_that_is_known_only_by_its_row),
+        cmocka_unit_test(node_that_is_kept_out_leaves_a_replacement_to_the_hub),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
