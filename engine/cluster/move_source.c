@@ -53,6 +53,14 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
         (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
 }
 
+/* A target that has restarted counts as gone before the view says so: that change would end the
+ * move, and resume the child here while its state is on its way. */
+static bool is_target_gone(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_member *target = hub->cluster->members[move->member];
+    return ph_move_is_lost(hub, move) || !ph_member_is_linked(target) || ph_member_is_back(target);
+}
+
 /* The answer to the state is late. The target is asked to cancel, and its reply to that says how
  * the move ended. The request is repeated until a reply comes or the target is lost, but not more
  * often than heartbeats: thousands of them would keep a busy target from answering. A confirmed
@@ -453,9 +461,7 @@ void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int cod
 /* The child runs again after a save. Cancels its move for what has happened meanwhile. */
 static bool goes_on(struct ph_hub *hub, struct ph_transfer *move)
 {
-    const struct ph_member *target = hub->cluster->members[move->member];
-    bool gone = ph_move_is_lost(hub, move) || !ph_member_is_linked(target);
-    if (!move->late && !gone)
+    if (!move->late && !is_target_gone(hub, move))
         return true;
     ph_move_cancel(hub, move, move->late ? "it was not saved in time" : "the node is gone");
     return false;
@@ -530,7 +536,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         ph_move_discard(hub, move, "stopped meanwhile");
     } else if (move->late) {
         ph_move_bring_back(hub, move, "it was not saved in time");
-    } else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(cluster->members[move->member])) {
+    } else if (is_target_gone(hub, move)) {
         ph_move_bring_back(hub, move, "the node is gone");
     } else if (is_replaced(move)) {
         cancel_standby(hub, move);

@@ -107,6 +107,7 @@ static inline void ph_heartbeat_forget(struct ph_member *member)
 {
     member->answered = false;
     member->flags = 0;
+    member->view = 0;
     member->differs_ms = member->equal_ms = member->hears_ms = member->leased_ms = 0;
     member->hears_count = 0;
 }
