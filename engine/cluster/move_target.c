@@ -473,6 +473,7 @@ static void keep(struct ph_hub *hub, struct ph_entry *entry)
 {
     ph_entry_ran(entry);
     ph_move_arrived(hub, entry, 0, "");
+    ph_cluster_touch(hub, entry); /* a replacement may have waited, and no state changes now */
 }
 
 /* The move has failed. With hot.confirm=false the source has removed the child without waiting for
