@@ -102,12 +102,11 @@ int ph_session_await_up(struct ph_session *session, struct ph_op *op, const stru
     uint64_t begun_ms = ph_now_ms();
     struct said said = {.session = session};
     struct ph_hub *hub = session->hub;
-    int rc = PH_ETIMEOUT;
-    if (timeout_ms != UINT64_MAX)
-        rc = ph_op_wait(op, timeout_ms, &session->waiter);
-    else
-        while (rc == PH_ETIMEOUT && !is_stuck(hub, ids))
-            rc = ph_op_wait(op, LOOK_MS, &session->waiter);
+    bool unlimited = timeout_ms == UINT64_MAX;
+    /* An earlier look would judge the instances that the request has yet to replace. */
+    int rc = ph_op_wait(op, unlimited ? PH_START_TIMEOUT_MS : timeout_ms, &session->waiter);
+    while (unlimited && rc == PH_ETIMEOUT && !is_stuck(hub, ids))
+        rc = ph_op_wait(op, LOOK_MS, &session->waiter);
     if (rc == PH_ETIMEOUT && !ph_session_is_json(session))
         each_in(hub, ids, PH_STATE_STARTING, say_one, &said);
     return ph_session_report_rest(session, op, type, strcmp(type, "started") == 0,

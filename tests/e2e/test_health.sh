@@ -50,6 +50,8 @@ says_why start "$never"
 says_why restart
 # Each check is a process, and those of that half minute need not be thousands.
 expect_code 0 attach 'stop never' "start never wait=no ${never/10ms/500ms}"
+expect_code 0 attach "start overdue wait=no check='exec:test -e $DIR/overdue.up' check.every=500ms \
+    -- sh -c 'test ! -e $DIR/overdue.may || : >$DIR/overdue.up; exec sleep 1000'"
 background never "$PROCHUB" attach --name n1 -e 'restart never'
 
 # A check that succeeds makes a child running; one that fails restarts it, with the reason.
@@ -131,3 +133,7 @@ expect_code 0 attach 'stop w-* v-* t-*'
 SOON=$((SOON + 30))
 eventually grep -q "$why" "$DIR/never.log"
 eventually grep -q 'timeout: not done after' "$DIR/never.log"
+
+# A restart is not judged by the instance that it replaces, here for as long as a lock delays it.
+: >"$DIR/overdue.may"
+expect_code 0 attach 'assert child overdue state = starting' 'lock priority=11 for=700ms' 'restart overdue'
