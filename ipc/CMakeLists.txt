@@ -83,6 +83,7 @@ add_library(ph_ipc STATIC
   command/log_trail.c
   command/matched_files.c
   command/meeting.c
+  command/natural.c
   command/new_ids.c
   command/node_list.c
   command/path_word.c

@@ -143,6 +143,7 @@ ph_test(unit control ph_ipc)
 ph_test(unit frame ph_ipc)
 ph_test(unit log_lines ph_ipc)
 ph_test(unit subject ph_ipc)
+ph_test(unit natural ph_ipc)
 ph_test(unit target ph_ipc)
 
 pkg_search_module(MSGPACK REQUIRED IMPORTED_TARGET msgpack-c msgpack) # renamed in version 6

@@ -23,6 +23,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/base.h"
+
 struct ph_table {
     _Atomic(struct ph_table_index *) index;
     uint64_t secret;
@@ -49,6 +51,17 @@ struct ph_ahead {
 /* The same threads: has the memory load the buckets of the ids from `first` on, all at the same
  * time. One lookup after the other would wait for each. The caller loads the likely records. */
 void ph_table_prefetch_rcu(const struct ph_table *, struct ph_ahead *, size_t first);
+
+/* Has the memory load a record, from its key back to its beginning. The key may be NULL. */
+static inline __attribute__((always_inline)) void ph_table_prefetch_record(const char *key,
+                                                                           size_t key_at)
+{
+    if (!key)
+        return;
+    for (size_t back = 0; back < key_at; back += PH_CACHE_LINE)
+        ph_prefetch(key - back);
+    ph_prefetch(key - key_at);
+}
 
 /* In one read section: walks the records, from a zeroed cursor until NULL. Each one that stays is
  * seen once; those that are added or removed meanwhile may be seen or not. */

@@ -67,26 +67,18 @@ void ph_registry_destroy(struct ph_registry *registry)
     ph_free(registry);
 }
 
-/* Has the memory load a record, from its id back to its beginning. */
-static void prefetch_record(const char *key, size_t id_at)
-{
-    for (size_t back = 0; back < id_at; back += PH_CACHE_LINE)
-        ph_prefetch(key - back);
-    ph_prefetch(key - id_at);
-}
-
 void ph_registry_prefetch(const struct ph_registry *registry, struct ph_ahead *ahead)
 {
     const char **keys = ahead->likely;
     const size_t child_id_at = offsetof(struct ph_child, id);
     ph_table_prefetch_rcu(&registry->table, ahead, 0);
     for (size_t i = 0; i < ahead->count; i++)
-        if (keys[i])
-            prefetch_record(keys[i], registry->entry_id_at ? registry->entry_id_at : child_id_at);
+        ph_table_prefetch_record(keys[i],
+                                 registry->entry_id_at ? registry->entry_id_at : child_id_at);
     for (size_t i = 0; registry->entry_id_at && i < ahead->count; i++) {
         const struct ph_child *child = child_of(keys[i]);
         if (child)
-            prefetch_record(child->id, child_id_at);
+            ph_table_prefetch_record(child->id, child_id_at);
     }
 }
 

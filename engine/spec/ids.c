@@ -112,6 +112,17 @@ int ph_ids_add(struct ph_ids *ids, const char *id, size_t length)
     return 0;
 }
 
+int ph_ids_add_all(struct ph_ids *ids, const struct ph_ids *others)
+{
+    int rc = others->count > PH_IDS_MAX - ids->count ? PH_ELIMIT : reserve(ids, others->length);
+    if (rc || !others->count)
+        return rc;
+    memcpy(ids->bytes + ids->length, others->bytes, others->length);
+    ids->length += others->length;
+    ids->count += others->count;
+    return 0;
+}
+
 /* A range of ids, written as PREFIX[FIRST..LAST]SUFFIX. */
 struct range {
     const char *prefix, *suffix;

@@ -8,4 +8,7 @@
  * a hub. Without the memory nothing happens: ph_ids_add reports a lack. */
 void ph_ids_expect(struct ph_ids *, size_t bytes);
 
+/* Adds copies of all ids of another list, or none: PH_ELIMIT, -ENOMEM. */
+PH_MUST_CHECK int ph_ids_add_all(struct ph_ids *, const struct ph_ids *others);
+
 #endif

@@ -7,6 +7,7 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/replicas.h"
+#include "engine/spec/ids.h"
 #include "engine/spec/spec_keys.h"
 #include "engine/spec/specs.h"
 #include "ipc/command/changes.h"
@@ -145,16 +146,6 @@ static int make_jobs(struct ph_session *session, const struct ph_args *args)
     return rc;
 }
 
-static int copy_ids(const struct ph_ids *ids, struct ph_ids *copy)
-{
-    size_t cursor = 0, length;
-    const char *id;
-    int rc = 0;
-    while (rc == 0 && (id = ph_ids_next(ids, &cursor, &length)))
-        rc = ph_ids_add(copy, id, length);
-    return rc;
-}
-
 static int report_start(struct ph_session *session, const struct ph_args *args,
                         const struct ph_ids *asked, struct ph_awaited *awaited, struct ph_op *op)
 {
@@ -223,7 +214,7 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
     if (rc)
         return rc;
     find_lack(session->hub, args, ids, &lack);
-    rc = result && ids->count <= EXPLAINED_MAX ? copy_ids(ids, &asked) : 0;
+    rc = result && ids->count <= EXPLAINED_MAX ? ph_ids_add_all(&asked, ids) : 0;
     if (rc == 0)
         rc = args->specs ? ph_start_each(session->hub, ids, args->specs, &options, result, &error)
                          : ph_start(session->hub, ids, args->spec, &options, result, &error);
@@ -275,7 +266,7 @@ static int request_up(struct ph_session *session, const struct ph_args *args, st
     int rc = ph_meeting_await_ids(session, args, ids);
     if (rc < 0)
         return rc;
-    rc = result ? copy_ids(ids, &asked) : 0;
+    rc = result ? ph_ids_add_all(&asked, ids) : 0;
     struct ph_start_options options = start_options(session, args);
     how->options.rollback = options.rollback;
     if (options.if_exists == PH_IF_EXISTS_FAIL)

@@ -7,6 +7,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/cluster.h"
 #include "ipc/command/command_watch.h"
+#include "ipc/command/natural.h"
 
 /* The fields of ph_moves_inspect_progress and of ph_moves_inspect_flow. */
 enum { WHOLE, SENT, AGO, ID, FROM, TO, PHASE, MODE, BYTES, AGE, ERROR };

@@ -137,15 +137,15 @@ static void name_silent_nodes(struct ph_session *session, const struct recall *r
 }
 
 /* Goes on to the next ids, and returns their number. */
-static size_t next_batch(struct ph_hub *hub, struct recall *recall, const struct ph_ids *ids,
-                         size_t *cursor)
+static size_t next_batch(struct ph_hub *hub, struct recall *recall, struct ph_id_walk *walk)
 {
     struct ph_subject subject = {0};
     size_t count = 0, length;
     recall->unknown_count = 0;
     ph_rcu_enter();
     ph_subject_open_rcu(&subject, hub);
-    for (const char *id; count < PH_INQUIRY_IDS && (id = ph_ids_next(ids, cursor, &length));
+    for (const char *id;
+         count < PH_INQUIRY_IDS && (id = ph_subject_next_id_rcu(&subject, walk, &length));
          count++) {
         recall->specs[count] = NULL;
         if (ph_subject_find_rcu(&subject, id, length) ||
@@ -163,13 +163,13 @@ int ph_session_recall(struct ph_session *session, const struct ph_ids *ids, uint
                       struct ph_specs **recalled)
 {
     struct recall *recall = ph_alloc(sizeof *recall);
-    size_t cursor = 0, count, unknown = 0;
+    struct ph_id_walk walk = {.ids = ids};
+    size_t count, unknown = 0;
     int rc = 0;
     *recalled = NULL;
     recall->node_count = ph_session_others(session, session->hub, recall->nodes);
     recall->deadline_ms = timeout_ms == UINT64_MAX ? 0 : ph_now_ms() + timeout_ms;
-    while (rc == 0 && recall->node_count &&
-           (count = next_batch(session->hub, recall, ids, &cursor))) {
+    while (rc == 0 && recall->node_count && (count = next_batch(session->hub, recall, &walk))) {
         rc = ask_all(session, recall);
         unknown += recall->unknown_count;
         for (size_t i = 0; i < count; i++) {

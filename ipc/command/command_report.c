@@ -9,6 +9,7 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "ipc/command/meeting.h"
+#include "ipc/command/natural.h"
 #include "ipc/command/target.h"
 
 enum { FAILURES_SAID = 10 };

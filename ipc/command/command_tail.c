@@ -5,6 +5,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/spec/ids.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/command_watch.h"
 #include "ipc/command/log_lines.h"
@@ -61,8 +62,7 @@ static int choose(struct tail *tail, struct ph_session *session, const struct ph
         return rc;
     target.past = PH_PAST_ALL;
     ph_target_each(&target, choose_process, tail);
-    for (size_t i = 0; i < target.ids.count && !args->expr && rc == 0; i++)
-        rc = ph_ids_add(&tail->ids, target.sorted[i], strlen(target.sorted[i]));
+    rc = args->expr ? 0 : ph_ids_add_all(&tail->ids, &target.ids);
     ph_target_fini(&target);
     tail->sorted = ph_alloc((tail->ids.count + 1) * sizeof *tail->sorted);
     for (size_t i = 0, cursor = 0; i < tail->ids.count; i++)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "ipc/command/natural.h"
 
 /* Order of the types: numbers, then texts, then missing values. */
 static int rank(const struct ph_pick_entry *entry)

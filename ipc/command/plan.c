@@ -11,6 +11,7 @@
 #include "engine/cluster/spread.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "ipc/command/natural.h"
 #include "ipc/command/subject.h"
 #include "ipc/command/target.h"
 

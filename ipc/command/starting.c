@@ -19,12 +19,13 @@ static void each_in(struct ph_hub *hub, const struct ph_ids *ids, enum ph_state 
 {
     struct ph_subject subject = {0};
     struct ph_child_info info;
-    size_t cursor = 0, length;
+    struct ph_id_walk walk = {.ids = ids};
+    size_t length;
     const char *id;
     bool goes_on = true;
     ph_rcu_enter();
     ph_subject_open_rcu(&subject, hub);
-    while (goes_on && (id = ph_ids_next(ids, &cursor, &length))) {
+    while (goes_on && (id = ph_subject_next_id_rcu(&subject, &walk, &length))) {
         if (!ph_subject_find_rcu(&subject, id, length))
             continue;
         ph_subject_info_rcu(&subject, &info);

@@ -109,7 +109,7 @@ bool ph_subject_is_replica(const struct ph_subject *subject)
 
 /* ---- Whom it is about ------------------------------------------------------------------------ */
 
-void ph_subject_open_rcu(struct ph_subject *subject, struct ph_hub *hub)
+void ph_subject_open_rcu(struct ph_subject *subject, const struct ph_hub *hub)
 {
     subject->hub = hub;
     subject->members = ph_members_rcu(hub);
@@ -186,6 +186,34 @@ bool ph_subject_lingers_rcu(const struct ph_subject *subject, const char *id, si
         subject->members ? ph_directory_find_rcu(ph_hub_directory(subject->hub), id, length) : NULL;
     return entry && !ph_entry_spec_rcu(entry) &&
            counting(subject, ph_entry_first_rcu(entry), false);
+}
+
+static void fetch_slice(struct ph_subject *subject, struct ph_id_walk *walk)
+{
+    struct ph_ahead *ahead = &walk->ahead;
+    size_t count = 0;
+    for (; count < PH_AHEAD_MAX && walk->cursor < walk->ids->length; count++)
+        ahead->ids[count] = ph_ids_next(walk->ids, &walk->cursor, &ahead->lengths[count]);
+    ahead->count = count;
+    walk->next = 0;
+    ph_rcu_exit();
+    ph_rcu_enter();
+    ph_subject_open_rcu(subject, subject->hub);
+    ph_table_prefetch_rcu(ph_registry_table(subject->hub->registry), ahead, 0);
+    size_t id_at = subject->members ? offsetof(struct ph_entry, id) : offsetof(struct ph_child, id);
+    for (size_t i = 0; i < count; i++)
+        ph_table_prefetch_record(ahead->likely[i], id_at);
+}
+
+const char *ph_subject_next_id_rcu(struct ph_subject *subject, struct ph_id_walk *walk,
+                                   size_t *length)
+{
+    if (walk->next == walk->ahead.count)
+        fetch_slice(subject, walk);
+    if (!walk->ahead.count)
+        return NULL;
+    *length = walk->ahead.lengths[walk->next];
+    return walk->ahead.ids[walk->next++];
 }
 
 struct walk {

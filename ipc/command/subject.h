@@ -46,7 +46,7 @@ struct ph_subject {
 bool ph_subjects_have_replicas(const struct ph_hub *);
 
 /* Prepares the subject for children of the hub. In a read section. Keeps `scratch` and `now_ms`. */
-void ph_subject_open_rcu(struct ph_subject *, struct ph_hub *);
+void ph_subject_open_rcu(struct ph_subject *, const struct ph_hub *);
 void ph_subject_fini(struct ph_subject *);
 
 /* Selects the child with that id. False: no such child is wanted. */
@@ -60,6 +60,16 @@ bool ph_subject_lingers_rcu(const struct ph_subject *, const char *id, size_t le
 void ph_subject_reset_rcu(struct ph_subject *);
 /* Selects a child of this node's registry. */
 void ph_subject_set_child_rcu(struct ph_subject *, const struct ph_child *);
+
+/* A walk over a list of ids that are looked up. All but `ids` begins as 0. */
+struct ph_id_walk {
+    const struct ph_ids *ids;
+    size_t cursor, next;
+    struct ph_ahead ahead;
+};
+/* Returns the next id, whose child is in the cache by now, or NULL. Before each PH_AHEAD_MAX of
+ * them it ends the read section, begins another one, and opens the subject again. */
+const char *ph_subject_next_id_rcu(struct ph_subject *, struct ph_id_walk *, size_t *length);
 
 /* Selects each child of the hub in turn, or each on this node (`local`), and calls `fn` until it
  * returns false. The order is undefined. */

@@ -8,61 +8,11 @@
 #include "engine/base/error.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "engine/spec/ids.h"
 #include "engine/spec/spec.h"
+#include "ipc/command/natural.h"
 
-enum { SECTION_IDS = 1024 }; /* ids that are looked up in one read section, which should be short */
-
-static size_t digits_at(const char *text, size_t *zeros)
-{
-    size_t zero = 0, end;
-    while (text[zero] == '0')
-        zero++;
-    for (end = zero; text[end] >= '0' && text[end] <= '9'; end++)
-        ;
-    *zeros = zero;
-    return end;
-}
-
-/* Compares two numbers by value, and moves both texts behind them. */
-static int compare_numbers(const char **a, const char **b)
-{
-    size_t zeros_a, zeros_b;
-    size_t end_a = digits_at(*a, &zeros_a), end_b = digits_at(*b, &zeros_b);
-    size_t length_a = end_a - zeros_a, length_b = end_b - zeros_b;
-    int order = 0;
-    if (length_a != length_b)
-        order = length_a < length_b ? -1 : 1;
-    else
-        order = memcmp(*a + zeros_a, *b + zeros_b, length_a);
-    *a += end_a;
-    *b += end_b;
-    return order;
-}
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-int ph_natural_compare(const char *a, const char *b)
-{
-    const char *whole_a = a, *whole_b = b;
-    while (*a && *b) {
-        if (is_digit(*a) && is_digit(*b)) {
-            int order = compare_numbers(&a, &b);
-            if (order)
-                return order;
-        } else if (*a != *b) {
-            return (unsigned char)*a < (unsigned char)*b ? -1 : 1;
-        } else {
-            a++;
-            b++;
-        }
-    }
-    if (*a || *b)
-        return *a ? 1 : -1;
-    return strcmp(whole_a, whole_b); /* 07 and 7 are equal numbers, but different texts */
-}
+enum { LISTED_MAX = 1024 }; /* ids of a condition that are looked up, in one read section */
 
 /* ---- Reading the words ---------------------------------------------------------------------- */
 
@@ -129,26 +79,6 @@ static int add_word(struct ph_target *target, const struct ph_word *word,
     return rc;
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    return ph_natural_compare(*(const char *const *)a, *(const char *const *)b);
-}
-
-/* The ids, sorted and without duplicates. `*count` is set to their number. */
-static const char **sort_ids(const struct ph_ids *ids, size_t *count)
-{
-    const char **sorted = ph_alloc((ids->count + 1) * sizeof *sorted);
-    size_t cursor = 0, length, filled = 0, unique = 0;
-    for (const char *id; (id = ph_ids_next(ids, &cursor, &length));)
-        sorted[filled++] = id;
-    qsort(sorted, filled, sizeof *sorted, compare_ids);
-    for (size_t i = 0; i < filled; i++)
-        if (!unique || strcmp(sorted[unique - 1], sorted[i]) != 0)
-            sorted[unique++] = sorted[i];
-    *count = unique;
-    return sorted;
-}
-
 static int compare_names(const void *a, const void *b)
 {
     const struct ph_target_word *left = a, *right = b;
@@ -198,16 +128,14 @@ int ph_target_init(struct ph_target *target, struct ph_hub *hub, const struct ph
     if (count == 0)
         target->matchers[target->matcher_count++].form = PH_TARGET_ALL;
     sort_tags(target);
-    target->sorted = sort_ids(&target->ids, &target->ids.count);
+    ph_natural_sort(&target->ids);
     return 0;
 }
 
 void ph_target_fini(struct ph_target *target)
 {
     ph_ids_fini(&target->ids);
-    ph_free(target->sorted);
     ph_free(target->matchers);
-    target->sorted = NULL;
     target->matchers = NULL;
 }
 
@@ -216,6 +144,8 @@ void ph_target_fini(struct ph_target *target)
 struct walk {
     const struct ph_target *target;
     ph_subject_fn fn;
+    /* Gets the named ids with which no child is wanted, also remembered ones; may be NULL. */
+    bool (*missing)(void *arg, const char *id, size_t length);
     void *arg;
     struct ph_subject subject;
     bool stopped;
@@ -299,10 +229,9 @@ static bool visit_past(void *arg, struct ph_subject *subject)
 }
 
 /* Finds a child by id. With `local`, only children on this node count. */
-static bool find_named(struct walk *walk, const char *id)
+static bool find_named(struct walk *walk, const char *id, size_t length)
 {
     const struct ph_target *target = walk->target;
-    size_t length = strlen(id);
     if (!target->local)
         return ph_subject_find_rcu(&walk->subject, id, length);
     const struct ph_child *child = ph_registry_find_rcu(target->hub->registry, id, length);
@@ -311,28 +240,30 @@ static bool find_named(struct walk *walk, const char *id)
     return child != NULL;
 }
 
-static bool find_ended(struct walk *walk, const char *id)
+static bool find_ended(struct walk *walk, const char *id, size_t length)
 {
     enum ph_target_past past = walk->target->past;
     return (past == PH_PAST_NAMED || past == PH_PAST_BOTH) &&
-           ph_subject_find_past_rcu(&walk->subject, id, strlen(id)) &&
+           ph_subject_find_past_rcu(&walk->subject, id, length) &&
            (past == PH_PAST_NAMED || !matches_any(walk->target, &walk->subject));
 }
 
-/* Visits the named children, except those that another word also selects. */
-static void walk_named(struct walk *walk)
+/* Is it remembered here, and is the condition false for it? */
+static bool is_ruled_out(struct walk *walk, const char *id, size_t length)
 {
-    const struct ph_target *target = walk->target;
-    for (size_t i = 0; i < target->ids.count && !walk->stopped; i++) {
-        if (i % SECTION_IDS == 0) {
-            ph_rcu_exit();
-            ph_rcu_enter();
-            ph_subject_open_rcu(&walk->subject, target->hub);
-        }
-        const char *id = target->sorted[i];
-        if (find_named(walk, id) ? !matches_any(target, &walk->subject) : find_ended(walk, id))
-            visit(walk);
-    }
+    const struct ph_expr *where = walk->target->where;
+    return where && ph_subject_find_past_rcu(&walk->subject, id, length) &&
+           !ph_subject_holds_rcu(&walk->subject, where);
+}
+
+/* Leaves out a child that another word also selects. */
+static void visit_named(struct walk *walk, const char *id, size_t length)
+{
+    bool found = find_named(walk, id, length);
+    if (!found && walk->missing)
+        walk->stopped = !is_ruled_out(walk, id, length) && !walk->missing(walk->arg, id, length);
+    else if (found ? !matches_any(walk->target, &walk->subject) : find_ended(walk, id, length))
+        visit(walk);
 }
 
 /* If the condition names a few ids, they are looked up, and the other children are not visited. */
@@ -340,30 +271,40 @@ static bool walk_listed(struct walk *walk)
 {
     const struct ph_expr *where = walk->target->where;
     struct ph_ids ids = {0};
-    bool listed = where && ph_expr_list_ids(where, SECTION_IDS, &ids);
-    size_t count = 0;
-    const char **sorted = listed ? sort_ids(&ids, &count) : NULL;
-    for (size_t i = 0; i < count && !walk->stopped; i++)
-        if (find_named(walk, sorted[i]))
+    bool listed = where && ph_expr_list_ids(where, LISTED_MAX, &ids);
+    size_t cursor = 0, length;
+    ph_natural_sort(&ids);
+    for (const char *id; listed && !walk->stopped && (id = ph_ids_next(&ids, &cursor, &length));)
+        if (find_named(walk, id, length))
             visit_matching(walk, &walk->subject);
-    ph_free(sorted);
     ph_ids_fini(&ids);
     return listed;
 }
 
+/* The named ids come first, and in their order. */
+static void walk_all(struct walk *walk)
+{
+    const struct ph_target *target = walk->target;
+    struct ph_id_walk named = {.ids = &target->ids};
+    size_t length;
+    walk->subject.now_ms = ph_now_ms();
+    ph_rcu_enter();
+    ph_subject_open_rcu(&walk->subject, target->hub);
+    for (const char *id;
+         !walk->stopped && (id = ph_subject_next_id_rcu(&walk->subject, &named, &length));)
+        visit_named(walk, id, length);
+    if (!walk->stopped && target->matcher_count && target->past != PH_PAST_ONLY &&
+        !walk_listed(walk))
+        ph_subject_each_rcu(&walk->subject, target->local, visit_matching, walk);
+    if (!walk->stopped && target->matcher_count && target->past && target->past != PH_PAST_NAMED)
+        ph_subject_each_past_rcu(&walk->subject, visit_past, walk);
+    ph_rcu_exit();
+    ph_subject_fini(&walk->subject);
+}
+
 void ph_target_each(const struct ph_target *target, ph_subject_fn fn, void *arg)
 {
-    struct walk walk = {.target = target, .fn = fn, .arg = arg, .subject.now_ms = ph_now_ms()};
-    ph_rcu_enter();
-    walk_named(&walk);
-    ph_subject_open_rcu(&walk.subject, target->hub);
-    if (!walk.stopped && target->matcher_count && target->past != PH_PAST_ONLY &&
-        !walk_listed(&walk))
-        ph_subject_each_rcu(&walk.subject, target->local, visit_matching, &walk);
-    if (!walk.stopped && target->matcher_count && target->past && target->past != PH_PAST_NAMED)
-        ph_subject_each_past_rcu(&walk.subject, visit_past, &walk);
-    ph_rcu_exit();
-    ph_subject_fini(&walk.subject);
+    walk_all(&(struct walk){.target = target, .fn = fn, .arg = arg});
 }
 
 size_t ph_target_add_stopping(const struct ph_target *target, const struct ph_ids *earlier,
@@ -383,67 +324,42 @@ size_t ph_target_add_stopping(const struct ph_target *target, const struct ph_id
 }
 
 struct collection {
-    struct ph_ids ids;
+    struct ph_ids *ids;
     struct ph_ids *absent; /* gets those of them that do not run, unless it is NULL */
     int rc;
 };
 
-static void add_id(struct collection *collection, const char *id, size_t length, bool absent)
+static bool add_id(struct collection *collection, const char *id, size_t length, bool absent)
 {
-    collection->rc = ph_ids_add(&collection->ids, id, length);
+    collection->rc = ph_ids_add(collection->ids, id, length);
     if (collection->rc == 0 && absent && collection->absent)
         collection->rc = ph_ids_add(collection->absent, id, length);
-}
-
-static bool collect(void *arg, struct ph_subject *subject)
-{
-    struct collection *collection = arg;
-    size_t length;
-    const char *id = ph_subject_id(subject, &length);
-    add_id(collection, id, length,
-           subject->state == (int)PH_CHILD_STOPPED || subject->state == (int)PH_CHILD_DONE);
     return collection->rc == 0;
 }
 
-/* Is a named id left to the request, because no child is wanted with it? A condition also holds
- * back one that is remembered here. */
-static bool is_missing_rcu(const struct ph_target *target, struct ph_subject *subject,
-                           const char *id)
+static bool collect(void *collection, struct ph_subject *subject)
 {
-    if (ph_subject_find_rcu(subject, id, strlen(id)))
-        return false;
-    return !target->where || !ph_subject_find_past_rcu(subject, id, strlen(id)) ||
-           ph_subject_holds_rcu(subject, target->where);
+    size_t length;
+    const char *id = ph_subject_id(subject, &length);
+    return add_id(collection, id, length,
+                  subject->state == (int)PH_CHILD_STOPPED || subject->state == (int)PH_CHILD_DONE);
 }
 
-static void collect_missing(const struct ph_target *target, struct collection *collection)
+/* Such an id is left to the request, which reports it or brings it back. */
+static bool collect_missing(void *collection, const char *id, size_t length)
 {
-    struct ph_subject subject = {0};
-    for (size_t i = 0; i < target->ids.count && collection->rc == 0; i++) {
-        const char *id = target->sorted[i];
-        ph_rcu_enter();
-        ph_subject_open_rcu(&subject, target->hub);
-        bool missing = is_missing_rcu(target, &subject, id);
-        ph_rcu_exit();
-        if (missing)
-            add_id(collection, id, strlen(id), true);
-    }
-    ph_subject_fini(&subject);
+    return add_id(collection, id, length, true);
 }
 
 static int select_ids(const struct ph_target *target, struct ph_ids *ids, struct ph_ids *absent)
 {
-    struct collection collection = {.absent = absent};
-    ph_target_each(target, collect, &collection);
-    collect_missing(target, &collection);
-    size_t count;
-    const char **sorted = sort_ids(&collection.ids, &count);
-    for (size_t i = 0; i < count && collection.rc == 0; i++)
-        collection.rc = ph_ids_add(ids, sorted[i], strlen(sorted[i]));
-    ph_free(sorted);
-    ph_ids_fini(&collection.ids);
+    struct collection collection = {.ids = ids, .absent = absent};
+    walk_all(&(struct walk){
+        .target = target, .fn = collect, .missing = collect_missing, .arg = &collection});
     if (collection.rc < 0)
         ph_ids_fini(ids);
+    else if (target->matcher_count)
+        ph_natural_sort(ids);
     return collection.rc;
 }
 
@@ -460,9 +376,7 @@ int ph_target_ids_and_absent(const struct ph_target *target, bool named_return, 
         return ph_target_ids(target, ids);
     }
     struct ph_ids returning = {0};
-    int rc = 0;
-    for (size_t i = 0; named_return && i < target->ids.count && rc == 0; i++)
-        rc = ph_ids_add(&returning, target->sorted[i], strlen(target->sorted[i]));
+    int rc = named_return ? ph_ids_add_all(&returning, &target->ids) : 0;
     if (rc == 0)
         rc = select_ids(target, ids, &returning);
     if (rc == 0)

@@ -38,8 +38,7 @@ struct ph_target {
     struct ph_target_word *matchers; /* the words that are not ids */
     size_t matcher_count;
     size_t tag_count;  /* the first matchers are the tags, sorted by name */
-    struct ph_ids ids; /* the words that are ids */
-    const char **sorted;
+    struct ph_ids ids; /* the words that are ids, in natural order and each once */
 };
 
 /* PH_EUSAGE, or PH_ENOTFOUND for an unknown node, with the position of the word. No words mean all
@@ -61,15 +60,12 @@ void ph_target_each(const struct ph_target *, ph_subject_fn fn, void *arg);
 size_t ph_target_add_stopping(const struct ph_target *, const struct ph_ids *earlier,
                               struct ph_ids *ids);
 
-/* The selected ids in natural order. They include named ids that do not exist, because the request
- * reports each of them as not found. */
+/* Fills an empty list with the selected ids, in natural order. They include named ids that do not
+ * exist, because the request reports each of them as not found. */
 PH_MUST_CHECK int ph_target_ids(const struct ph_target *, struct ph_ids *ids);
 /* The same for a request that has to know who was absent when it was made. `*absent` has those
  * that do not run now, and with `named_return` all that are named: see struct ph_return. */
 PH_MUST_CHECK int ph_target_ids_and_absent(const struct ph_target *, bool named_return,
                                            struct ph_ids *ids, struct ph_id_set **absent);
-
-/* Compares in natural order: w-2 < w-10. Only equal texts are equal. */
-int ph_natural_compare(const char *a, const char *b);
 
 #endif

@@ -8,6 +8,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/natural.h"
 
 enum { UNWELL, SUMS = 6 };
 

@@ -19,6 +19,7 @@
 #include "ipc/command/command_run.h"
 #include "ipc/command/command_watch.h"
 #include "ipc/command/condition.h"
+#include "ipc/command/natural.h"
 #include "ipc/command/pick.h"
 #include "ipc/command/plan.h"
 #include "ipc/command/target.h"

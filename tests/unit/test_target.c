@@ -100,13 +100,6 @@ static void ids_come_in_natural_order(void **state)
 {
     expect(state, "w-*", "w-1 w-2 w-3 w-4 w-5 w-6 w-7 w-8 w-9 w-10 w-11 w-12");
     expect(state, "w-1? x", "w-10 w-11 w-12 x");
-    assert_true(ph_natural_compare("w-2", "w-10") < 0);
-    assert_true(ph_natural_compare("a9b2", "a9b10") < 0);
-    assert_true(ph_natural_compare("w-07", "w-7") != 0);
-    assert_true(ph_natural_compare("w-7", "w-08") < 0);
-    assert_true(ph_natural_compare("w", "w-1") < 0);
-    assert_true(ph_natural_compare("99999999999999999999998", "99999999999999999999999") < 0);
-    assert_int_equal(ph_natural_compare("same-1", "same-1"), 0);
 }
 
 /* A child that several words mean is there once. */
@@ -129,6 +122,23 @@ static void named_ids_stay_when_they_do_not_exist(void **state)
 {
     expect(state, "w-[12..13] nobody", "nobody w-12 w-13");
     expect(state, "nobody-* tag:none", "");
+}
+
+/* Named ids are looked up in slices. The last one may be full, or not. */
+static void long_lists_lose_no_id(void **state)
+{
+    for (unsigned count = 2 * PH_AHEAD_MAX - 1; count <= 2 * PH_AHEAD_MAX + 1; count++) {
+        struct ph_text words = PH_TEXT_INIT, ids = PH_TEXT_INIT;
+        ph_text_printf(&words, "x w-[7..%u] w-[1..9]", count - 1);
+        for (unsigned i = 1; i < count; i++)
+            ph_text_printf(&ids, "w-%u ", i);
+        ph_text_put(&ids, "x");
+        expect(state, words.data, ids.data);
+        ph_text_put(&words, " tag:work");
+        expect(state, words.data, ids.data);
+        ph_text_fini(&words);
+        ph_text_fini(&ids);
+    }
 }
 
 /* A quoted word is always an id. */
@@ -230,6 +240,7 @@ int main(void)
         cmocka_unit_test(overlapping_words_mean_a_child_once),
         cmocka_unit_test(any_tag_selects_a_child),
         cmocka_unit_test(named_ids_stay_when_they_do_not_exist),
+        cmocka_unit_test(long_lists_lose_no_id),
         cmocka_unit_test(quoted_words_are_ids),
         cmocka_unit_test(nodes_are_known_or_refused),
         cmocka_unit_test(named_ids_of_a_condition_are_looked_up),

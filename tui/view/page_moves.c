@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "engine/base/base.h"
-#include "ipc/command/target.h"
+#include "ipc/command/natural.h"
 #include "tui/view/page.h"
 
 enum { LISTED = 500, STEPS = 5, FLOW_FROM_ROWS = 16, FLOW_CELL = 8, FLOW_NAME = 10 };
