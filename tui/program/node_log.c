@@ -4,7 +4,6 @@
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,6 +19,7 @@ enum {
     SLOTS = 64,       /* lines in that time, … */
     CHILD_SLOTS = 48, /* … and how many of them children may have: a lost node is always said */
     TEXT_BYTES = 200, /* of an event that is kept until its number is said */
+    PLACES = 256,     /* of the hash table of rows */
 };
 
 enum form { FORM_TEXT, FORM_JSON, FORM_JOURNAL };
@@ -35,7 +35,6 @@ struct row {
     bool sum;         /* only the number is said */
 };
 
-/* Sorted by type, because every event is looked up. */
 static const struct row rows[] = {
     {.type = "check_failed", .level = PH_LOG_WARNING, .said = "failed its check: "},
     {.type = "child_backoff", .level = PH_LOG_INFO, .said = ""},
@@ -140,6 +139,8 @@ static const struct row rows[] = {
     {.type = "waits", .level = PH_LOG_INFO, .said = " waits: "},
 };
 
+_Static_assert(PH_COUNT_OF(rows) < PLACES / 2, "a search soon comes to a free place");
+
 /* An end without an error is no news. */
 static const struct row job_done = {
     .type = "child_exited", .level = PH_LOG_INFO, .said = "ended by itself: "};
@@ -170,6 +171,8 @@ struct ph_node_log {
     enum ph_log_level level;
     bool full;
     struct ph_waiter *waiter;
+    /* The rows that this log says, by the hashes of their types: every event is looked up. */
+    const struct row *said[PLACES];
     pthread_mutex_t lock; /* guards the slots, and keeps lines apart */
     struct slot slots[SLOTS];
     struct slot left_out; /* events without a slot, and lines that nobody read */
@@ -313,21 +316,28 @@ static uint64_t review_locked(struct ph_node_log *log, uint64_t now_ms)
     return next_ms;
 }
 
-static int compare(const void *type, const void *row)
+/* The place of the row for that type, or a free one. */
+static size_t place_of(const struct ph_node_log *log, const char *type)
 {
-    return strcmp(type, ((const struct row *)row)->type);
+    size_t place = XXH3_64bits(type, strlen(type)) % PLACES;
+    while (log->said[place] && strcmp(log->said[place]->type, type) != 0)
+        place = (place + 1) % PLACES;
+    return place;
+}
+
+static bool says(const struct ph_node_log *log, const struct row *row)
+{
+    return row->level <= log->level && (log->full || row->plain || row->always);
 }
 
 /* The row of an event that has a line in this log, else NULL. */
 static const struct row *row_of(const struct ph_node_log *log, const struct ph_record *record)
 {
-    if (record->custom)
-        return NULL;
-    const struct row *row = bsearch(record->type, rows, PH_COUNT_OF(rows), sizeof *rows, compare);
+    const struct row *row = record->custom ? NULL : log->said[place_of(log, record->type)];
     if (row && strcmp(row->type, job_done.type) == 0 && ph_exit_text_is_normal(record->text) &&
         !strchr(record->text, ':')) /* a remark follows, such as the last words of a failed start */
-        row = &job_done;
-    return row && row->level <= log->level && (log->full || row->plain || row->always) ? row : NULL;
+        return says(log, &job_done) ? &job_done : NULL;
+    return row;
 }
 
 /* Events of a hub are like each other if they say the same, those of a child if it is the same. */
@@ -400,8 +410,6 @@ struct ph_node_log *ph_node_log_create(const struct ph_settings *settings, bool 
                                        struct ph_waiter *waiter)
 {
     struct ph_node_log *log = ph_alloc(sizeof *log);
-    for (size_t i = 1; i < PH_COUNT_OF(rows); i++)
-        ph_assert(strcmp(rows[i - 1].type, rows[i].type) < 0);
     *log = (struct ph_node_log){
         .form = form_of(ph_settings_get(settings, PH_SETTING_LOG_FORMAT)),
         .level = level_of(ph_settings_get(settings, PH_SETTING_LOG_LEVEL)),
@@ -409,6 +417,9 @@ struct ph_node_log *ph_node_log_create(const struct ph_settings *settings, bool 
         .waiter = waiter,
         .left_out.row = &left_out,
     };
+    for (const struct row *row = rows; row < rows + PH_COUNT_OF(rows); row++)
+        if (says(log, row))
+            log->said[place_of(log, row->type)] = row;
     pthread_mutex_init(&log->lock, NULL);
     return log;
 }
