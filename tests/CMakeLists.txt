@@ -180,6 +180,7 @@ ph_test(unit mailbox ph_engine)
 ph_test(unit loop ph_engine)
 ph_test(contract child_protocol ph_engine)
 ph_test(contract journal ph_engine)
+ph_test(contract state_dir ph_engine)
 ph_test(contract state_copy ph_engine)
 
 # Contract tests of OS processes drive the real keeper.

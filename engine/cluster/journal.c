@@ -23,7 +23,8 @@ static struct ph_journal *journal_of(const struct ph_hub *hub)
 }
 
 enum {
-    CALLS_MAX = 64, /* unanswered calls */
+    CALLS_MAX = 64,   /* unanswered calls */
+    STEP_RECORDS = 8, /* of intents: together as many as one frame brings */
     RETRY_MS = 1000,
     RENEW_BYTES = 1024 * 1024,
     /* A journal that is twice as long as its contents is renewed even below RENEW_BYTES, but not
@@ -141,13 +142,25 @@ static struct ph_entry *take_noted(struct ph_journal *journal)
     return entry;
 }
 
-static void append_noted(struct ph_hub *hub)
+/* Writes one record, and returns the bytes of its specs. */
+static size_t append_some(struct ph_hub *hub)
 {
     struct ph_journal *journal = journal_of(hub);
     struct ph_intents intents = {.count = 0};
     while (journal->changed.count && ph_intents_fit(&intents, ph_fifo_peek(&journal->changed, 0)))
         ph_intents_add(&intents, take_noted(journal));
+    size_t bytes = intents.spec_bytes;
     write_intents(hub, PH_JOURNAL_APPEND, &intents);
+    return bytes;
+}
+
+/* Keeps pace with a mass request, so that its entries are still in the cache. */
+static void append_noted(struct ph_hub *hub)
+{
+    size_t bytes = 0;
+    for (unsigned left = STEP_RECORDS;
+         left && journal_of(hub)->changed.count && bytes < PH_INTENTS_BYTES; left--)
+        bytes += append_some(hub);
 }
 
 static bool hub_changed(const struct ph_hub *hub)
@@ -594,8 +607,7 @@ void ph_journal_work(struct ph_hub *hub)
         write_options(hub, PH_JOURNAL_APPEND);
     if (ph_journal_past_is_due(hub))
         append_past(hub);
-    if (journal->changed.count)
-        append_noted(hub);
+    append_noted(hub);
     if (is_due(hub))
         begin_renewal(hub);
     else if (journal->renewing && journal->salvage_at < journal->salvage.count)

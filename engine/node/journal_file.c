@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <xxhash.h>
@@ -27,7 +26,8 @@ enum {
     FAMILY_BYTES = 6, /* the part of the magic that all formats share */
     FILE_MODE = 0600,
     STAMPED_BYTES = 4096,
-    DAMAGED_MAX = 99, /* files that are kept */
+    GATHERED_BYTES = 256 * 1024, /* larger writes save nothing more */
+    DAMAGED_MAX = 99,            /* files that are kept */
 };
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
@@ -51,26 +51,6 @@ static int write_whole(int fd, const void *bytes, size_t length)
         length -= (size_t)done;
     }
     return 0;
-}
-
-static int write_record(int fd, const struct ph_text *record)
-{
-    unsigned char head[HEAD_BYTES];
-    put_number(head, record->length, 4);
-    put_number(head + 4, XXH3_64bits(record->data, record->length), 8);
-    struct iovec parts[] = {{head, sizeof head}, {record->data, record->length}};
-    ssize_t done;
-    do {
-        done = writev(fd, parts, 2);
-    } while (done < 0 && errno == EINTR);
-    if (done < 0)
-        return -errno;
-    size_t written = (size_t)done;
-    if (written >= sizeof head)
-        return write_whole(fd, record->data + (written - sizeof head),
-                           record->length - (written - sizeof head));
-    int rc = write_whole(fd, head + written, sizeof head - written);
-    return rc ? rc : write_whole(fd, record->data, record->length);
 }
 
 static char *beside(const char *path, const char *suffix)
@@ -376,6 +356,7 @@ void ph_journal_file_close(struct ph_journal_file *file)
     if (file->fd >= 0)
         close(file->fd);
     drop_new(file);
+    ph_text_fini(&file->gathered);
     ph_free(file->path);
     *file = (struct ph_journal_file){.fd = -1, .new_fd = -1};
 }
@@ -388,21 +369,36 @@ static bool is_resized(const struct ph_journal_file *file)
     return fstat(file->fd, &status) == 0 && (uint64_t)status.st_size != file->bytes;
 }
 
+static void gather(struct ph_journal_file *file, const struct ph_text *record)
+{
+    unsigned char head[HEAD_BYTES];
+    put_number(head, record->length, 4);
+    put_number(head + 4, XXH3_64bits(record->data, record->length), 8);
+    ph_text_append(&file->gathered, (const char *)head, sizeof head);
+    ph_text_append(&file->gathered, record->data, record->length);
+}
+
+static int write_gathered(const struct ph_journal_file *file, int fd)
+{
+    return write_whole(fd, file->gathered.data, file->gathered.length);
+}
+
 /* Records without the magic before them would keep the node from starting. So the size is checked
  * before the first one after a sync. */
 static int append(struct ph_journal_file *file, const struct ph_text *record)
 {
     int rc = file->fault;
+    gather(file, record);
     if (!rc)
-        rc = !file->unsynced && is_resized(file) ? PH_EREFUSED : write_record(file->fd, record);
+        rc = !file->unsynced && is_resized(file) ? PH_EREFUSED : write_gathered(file, file->fd);
     else if (file->new_fd >= 0)
         rc = 0; /* the new file will contain the record */
     if (rc)
         file->fault = rc; /* nothing may follow an incomplete record */
     if (rc == 0 && file->new_fd >= 0)
-        rc = write_record(file->new_fd, record);
-    file->bytes += HEAD_BYTES + record->length;
-    file->new_bytes += HEAD_BYTES + record->length;
+        rc = write_gathered(file, file->new_fd);
+    file->bytes += file->gathered.length;
+    file->new_bytes += file->gathered.length;
     file->unsynced = true;
     return rc;
 }
@@ -421,8 +417,9 @@ static int renew(struct ph_journal_file *file)
 
 static int copy(struct ph_journal_file *file, const struct ph_text *record)
 {
-    file->new_bytes += HEAD_BYTES + record->length;
-    return file->new_fd < 0 ? -EBADF : write_record(file->new_fd, record);
+    gather(file, record);
+    file->new_bytes += file->gathered.length;
+    return file->new_fd < 0 ? -EBADF : write_gathered(file, file->new_fd);
 }
 
 static int replace(struct ph_journal_file *file)
@@ -513,9 +510,20 @@ int ph_journal_file_call(struct ph_journal_file *file, enum ph_journal_verb verb
                          const struct ph_text *record)
 {
     int rc = carry_out(file, verb, record);
+    ph_text_clear(&file->gathered);
     if (rc)
         drop_new(file);
     return rc;
+}
+
+bool ph_journal_file_defer(struct ph_journal_file *file, enum ph_journal_verb verb,
+                           const struct ph_text *record)
+{
+    bool defers = (verb == PH_JOURNAL_APPEND || verb == PH_JOURNAL_COPY) &&
+                  file->gathered.length + record->length < GATHERED_BYTES;
+    if (defers)
+        gather(file, record);
+    return defers;
 }
 
 int ph_journal_file_sync(struct ph_journal_file *file)

@@ -30,7 +30,8 @@ struct ph_journal_file {
     uint64_t emptyings; /* since it was opened */
     int fault;          /* error that prevents writing, or 0 */
     bool unsynced;
-    bool damaged, kept; /* damage was found; the file has its second name */
+    struct ph_text gathered; /* records with their heads, for the next write */
+    bool damaged, kept;      /* damage was found; the file has its second name */
 };
 
 /* What tells a journal's file, also after it has grown, from one that was cut or overwritten. All
@@ -61,6 +62,10 @@ void ph_journal_file_close(struct ph_journal_file *);
  * PH_EREFUSED if somebody has changed the file's size. After an error only a RENEW is possible. */
 PH_MUST_CHECK int ph_journal_file_call(struct ph_journal_file *, enum ph_journal_verb,
                                        const struct ph_text *record);
+/* In place of a call that is followed at once by another one with that verb: keeps the record, so
+ * that both need one write. False: the call has to be made. */
+bool ph_journal_file_defer(struct ph_journal_file *, enum ph_journal_verb,
+                           const struct ph_text *record);
 /* -ENOENT: somebody has removed or moved the file, so no restart would find the records.
  * PH_EREFUSED as above. */
 PH_MUST_CHECK int ph_journal_file_sync(struct ph_journal_file *);

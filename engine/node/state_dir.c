@@ -81,6 +81,10 @@ static int write_node(const struct ph_state_dir *dir);
 
 static int call_file(struct ph_journal_writer *writer, const struct call *call)
 {
+    const struct call *next = call->next;
+    if (next && next->writer == writer && next->verb == call->verb &&
+        ph_journal_file_defer(&writer->file, call->verb, &call->record))
+        return 0;
     if (writer->copied && (call->verb == PH_JOURNAL_REPLACE || call->verb == PH_JOURNAL_EMPTY))
         ph_state_copy_expect_rewrite(writer->copied);
     int rc = call->verb == PH_JOURNAL_RENEW ? reclaim(writer->dir) : 0;
