@@ -1,7 +1,7 @@
 /*
  * sync: how soon another node sees what changed here. One child after the other is started here
  * until the other node shows it as running; and many children by one request, until the other node
- * shows all of them.
+ * shows all of them. And a stop of many that run on the other node, until this one shows none.
  *
  * The ceilings: the round trip of one small message to another process over TCP and back; and the
  * bare pipeline of as many records.
@@ -137,6 +137,21 @@ static void measure_rows(const struct ph_bench_setup *setup, double *values)
     values[0] = (double)setup->children / ((double)(seen_ns - start_ns) / 1e9);
 }
 
+static void measure_stops(const struct ph_bench_setup *setup, double *values)
+{
+    struct ph_peers peers;
+    struct ph_op *op;
+    ph_peers_open(&peers, setup, 1, NULL);
+    ph_peers_drain(&peers, "a", true);
+    ph_stage_start_all(&peers.stage, setup->children, ph_stage_counter);
+    ph_peers_settle(&peers);
+    struct ph_ids ids = ph_stage_ids(setup, setup->children);
+    uint64_t start_ns = ph_now_ns();
+    ph_bench_check(setup, ph_stop(peers.stage.hub, &ids, &op), NULL);
+    ph_stage_wait(&peers.stage, op);
+    values[0] = (double)setup->children / ph_stage_since(start_ns);
+}
+
 static void measure_pipeline(const struct ph_bench_setup *setup, double *values)
 {
     values[0] = (double)setup->children / ph_pipeline_run(setup, 0);
@@ -150,6 +165,10 @@ static const struct ph_bench_case cases[] = {
      .children = 1000},
     {.figures = {{.name = "started here, seen elsewhere", .unit = "children/s"}},
      .ours = measure_rows,
+     .ceiling = measure_pipeline,
+     .children = 100000},
+    {.figures = {{.name = "stopped elsewhere, seen here", .unit = "children/s"}},
+     .ours = measure_stops,
      .ceiling = measure_pipeline,
      .children = 100000},
 };

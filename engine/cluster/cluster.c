@@ -141,8 +141,9 @@ static bool is_for_us(const struct ph_hub *hub, const struct ph_member *member, 
  * harm, so the frame need not be understood here. */
 static void prefetch_ids(const struct ph_hub *hub, uint64_t type, struct ph_unpack frame)
 {
-    bool moves = type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES;
-    if (!moves)
+    bool has_ids = type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES ||
+                   type == PH_FRAME_REQUEST || type == PH_FRAME_OUTCOMES;
+    if (!has_ids)
         return;
     struct ph_ahead ahead;
     ahead.count = 0;

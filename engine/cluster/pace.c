@@ -7,7 +7,7 @@ enum {
     BURST = 5,       /* frames that may follow at once, since agreement takes several rounds */
     SMALL_HUB = 10,  /* nodes */
     PER_NODE_MS = 8, /* the period has at least this much for each further node */
-    MASS = 32,       /* children that are starting or moving here at the same time */
+    MASS = 32,       /* children that are starting, stopping or moving here at the same time */
     PER_MS = 256,    /* so many of them take about a millisecond on a slow machine */
     UNRIPE_MS = 25,
 };
@@ -67,12 +67,14 @@ static bool may_hold_moving(const struct ph_hub *hub, const struct ph_member *me
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
     const uint64_t *counts = hub->snapshot.by_state;
-    uint64_t changing = counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING];
+    uint64_t changing =
+        counts[PH_STATE_STARTING] + counts[PH_STATE_STOPPING] + counts[PH_STATE_MOVING];
     if (member->sync.snapshot || changing < ph_hub_slice(hub, MASS))
         return 0;
     const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
     enum ph_state state = next ? ph_placement_state(next) : PH_STATES;
-    if (state != PH_STATE_STARTING && (state != PH_STATE_MOVING || !may_hold_moving(hub, member)))
+    if (state == PH_STATE_MOVING ? !may_hold_moving(hub, member)
+                                 : state != PH_STATE_STARTING && state != PH_STATE_STOPPING)
         return 0;
     changing = changing < PH_JOB_MOVES ? changing : PH_JOB_MOVES;
     uint64_t ripe_ms =

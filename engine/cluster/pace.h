@@ -41,8 +41,8 @@ void ph_pace_take(const struct ph_hub *, struct ph_pace *, uint64_t least_ms);
 enum { PH_SLOW_STEP_MS = 10 };
 void ph_pace_note_slow_step(struct ph_hub *, uint64_t end_ms);
 
-/* The time from which the member's next row may be sent. In a mass start or move most children are
- * done before a member could read that they are starting or moving. So such a row, and with it the
+/* The time from which the member's next row may be sent. In a mass start, stop or move most
+ * children are done before a member could read that they have begun. So such a row, and with it the
  * rest of the log, waits a moment for the row that replaces it. */
 uint64_t ph_pace_ripe_ms(const struct ph_hub *, const struct ph_member *);
 /* From `when_ms` on no row waits, until the log is sent to its end. Each heartbeat asks for that,

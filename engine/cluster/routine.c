@@ -12,14 +12,19 @@ struct whereabouts {
     const struct ph_placement *own, *other;
 };
 
-static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
+static bool is_calm(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return spec && spec->module && !ph_entry_has_rare(entry) && !ph_hub_guides(hub, spec) &&
-           !(hub->fenced | cluster->forgetting | cluster->push.again | cluster->mixed |
+    return !(hub->fenced | cluster->forgetting | cluster->push.again | cluster->mixed |
              cluster->abandoned) &&
            !cluster->spread;
+}
+
+static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return spec && spec->module && !ph_entry_has_rare(entry) && !ph_hub_guides(hub, spec) &&
+           is_calm(hub);
 }
 
 /* False: there are more nodes, or a void placement. That of a lost node is left for its return, and
@@ -86,7 +91,9 @@ static void end_move(struct ph_hub *hub, struct ph_entry *entry)
 /* A child that runs nowhere. True: another node starts it, and nothing here waits for that. */
 static bool awaits_starter(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (ph_entry_more(entry) != &ph_nothing_more || ph_cluster_starter(hub->cluster, entry) == 0)
+    const struct ph_more *more = ph_entry_more(entry);
+    if (more->pending || more->move || more->came_epoch ||
+        ph_cluster_starter(hub->cluster, entry) == 0)
         return false;
     ph_cluster_count(hub, entry, PH_STATE_STARTING, true);
     return true;
@@ -119,8 +126,35 @@ static __attribute__((flatten)) uint16_t look(struct ph_hub *hub, struct ph_entr
     return state == PH_STATE_RUNNING ? owner : PH_NO_MEMBER;
 }
 
+/* Has a child that is not wanted left nothing on this node but its row, and a stop that waits? */
+static bool is_gone_from_here(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_more *more = ph_entry_more(entry);
+    const struct ph_pending *pending = more->pending;
+    return !entry->has_child && !more->move && !more->came_epoch && !ph_entry_has_rare(entry) &&
+           (!pending || (pending->verb == PH_EVENT_STOP && !pending->next)) && is_calm(hub);
+}
+
+/* The same as `look` for a child that is not wanted. */
+static uint16_t look_at_stopped(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (!is_gone_from_here(hub, entry))
+        return PH_NO_MEMBER;
+    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
+        if (ph_directory_is_void(hub->directory, at))
+            return PH_NO_MEMBER;
+    ph_cluster_note_own(hub, entry);
+    ph_cluster_count(hub, entry, PH_STATES, false);
+    if (ph_entry_more(entry)->pending)
+        ph_cluster_settle(hub, entry);
+    ph_directory_trim(hub->directory, entry);
+    return 0;
+}
+
 static uint16_t end_move_and_look(struct ph_hub *hub, struct ph_entry *entry)
 {
+    if (!ph_entry_spec_rcu(entry))
+        return look_at_stopped(hub, entry);
     if (!is_usual(hub, entry))
         return PH_NO_MEMBER;
     if (ph_entry_move(entry) && ph_entry_move(entry)->arrived)

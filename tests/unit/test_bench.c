@@ -218,7 +218,7 @@ static void recover_prints_its_figures(void **state)
 static void sync_prints_its_figures(void **state)
 {
     (void)state;
-    check_suite("sync", 3);
+    check_suite("sync", 4);
 }
 
 /* The suite console runs the real program. Its figures of bytes may well be 0. */
