@@ -42,7 +42,7 @@ struct ph_claim ph_rivals_place(struct ph_entry *entry, const struct ph_child_in
     struct ph_claim claim = ph_rivals_claim(entry);
     if (claimant(entry) != (uint32_t)info->instance) {
         if (!entry->goes_on || !claim.born)
-            claim = (struct ph_claim){.obeys = ph_entry_rare(entry)->anew, .born = info->epoch};
+            claim = (struct ph_claim){.obeys = ph_entry_more(entry)->anew, .born = info->epoch};
         entry->goes_on = false;
     }
     keep(entry, (struct ph_claim){0}, 0);
@@ -73,7 +73,7 @@ void ph_rivals_load(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *
 void ph_rivals_reload(struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    if (entry && ph_claim_follows(ph_rivals_claim(entry), ph_entry_rare(entry)->anew))
+    if (entry && ph_claim_follows(ph_rivals_claim(entry), ph_entry_more(entry)->anew))
         entry->goes_on = true;
 }
 
@@ -86,8 +86,8 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
         atomic_load_explicit(&ph_entry_child(entry)->instance, memory_order_relaxed);
     keep(entry, claim, instance);
     entry->goes_on = !instance; /* an alter hook may still delay the instance */
-    if (claim.obeys > ph_entry_rare(entry)->anew)
-        ph_entry_edit(entry)->anew = claim.obeys;
+    if (claim.obeys > ph_entry_more(entry)->anew)
+        ph_entry_edit_more(entry)->anew = claim.obeys;
 }
 
 /* Only by its age, since the other rules favour the rivals. A copy of the same move is as old. */
@@ -108,7 +108,7 @@ bool ph_rivals_would_win(const struct ph_hub *hub, const struct ph_entry *entry)
             !ph_directory_is_void(cluster->directory, at) && !is_ahead_of(cluster, own, at))
             return false;
     return own.born && !ph_quorum_is_exclusive(hub) &&
-           ph_claim_follows(own, ph_entry_rare(entry)->anew);
+           ph_claim_follows(own, ph_entry_more(entry)->anew);
 }
 
 void ph_rivals_note_merged(struct ph_entry *entry)
@@ -125,12 +125,12 @@ void ph_rivals_forget(struct ph_entry *entry)
 void ph_rivals_note_restart_at(struct ph_hub *hub, struct ph_child *child, uint64_t clock)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    if (entry && !ph_super_why_no_restart(hub, child) && clock > ph_entry_rare(entry)->anew)
-        ph_entry_edit(entry)->anew = clock;
+    if (entry && !ph_super_why_no_restart(hub, child) && clock > ph_entry_more(entry)->anew)
+        ph_entry_edit_more(entry)->anew = clock;
 }
 
 void ph_cluster_note_restart(struct ph_hub *hub, struct ph_child *child)
 {
     if (ph_child_entry(child) && !ph_super_why_no_restart(hub, child))
-        ph_entry_edit(ph_child_entry(child))->anew = ph_hub_clock(hub);
+        ph_entry_edit_more(ph_child_entry(child))->anew = ph_hub_clock(hub);
 }

@@ -340,9 +340,10 @@ static void note_change(struct ph_entry *entry, const struct ph_spec *wanted, ui
     bool replaces = wanted && (!before || ph_spec_replaces(wanted, before));
     bool edit = wanted && ph_spec_is_edit(wanted);
     if (replaces) {
-        uint64_t earliest = (rare->anew > entry->clock ? rare->anew : entry->clock) + 1;
-        ph_entry_edit(entry)->anew = edit && earliest < clock ? earliest : clock;
-        ph_entry_edit(entry)->replaced = origin;
+        struct ph_more *more = ph_entry_edit_more(entry);
+        uint64_t earliest = (more->anew > entry->clock ? more->anew : entry->clock) + 1;
+        more->anew = edit && earliest < clock ? earliest : clock;
+        more->replaced = origin;
     }
     bool goes_on = wanted && !replaces &&
                    (ph_spec_equal(wanted, before) ? ph_spec_adopts(wanted, before) : edit);
@@ -458,8 +459,8 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
     set_pin(entry, (struct ph_version){0}, 0);
     entry->ran = false;
     ph_directory_forget_replicas(directory, entry);
-    if (ph_entry_rare(entry)->anew)
-        ph_entry_edit(entry)->anew = 0;
+    if (ph_entry_more(entry)->anew)
+        ph_entry_edit_more(entry)->anew = 0;
     while (ph_entry_first_rcu(entry))
         ph_directory_place(directory, entry, ph_entry_first_rcu(entry)->member, NULL, NULL);
 }

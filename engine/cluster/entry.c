@@ -2,7 +2,7 @@
 
 #include "engine/base/slab.h"
 
-const struct ph_rare ph_nothing_rare = {.anew = 0};
+const struct ph_rare ph_nothing_rare = {.mail = NULL};
 
 const struct ph_more ph_nothing_more = {.rare = (struct ph_rare *)(uintptr_t)&ph_nothing_rare};
 
@@ -30,10 +30,10 @@ struct ph_rare *ph_entry_edit(struct ph_entry *entry)
 
 bool ph_rare_is_empty(const struct ph_rare *rare)
 {
-    return !rare->mail && !rare->anew && !rare->edited_from && !rare->moved_to && !rare->retry_ms &&
-           !rare->fit && !rare->seat && !rare->deferred_ms && !rare->merge && !rare->replica &&
-           !rare->stream && !rare->awaits_ms && !rare->save_ms && !rare->start_ms &&
-           !rare->resumed_ms && !rare->unprepared && !ph_rcu_load(&rare->replicas) &&
-           !ph_rcu_load(&rare->labeled) && !ph_rcu_load(&rare->unfits) &&
+    return !rare->mail && !rare->edited_from && !rare->moved_to && !rare->retry_ms && !rare->fit &&
+           !rare->seat && !rare->deferred_ms && !rare->merge && !rare->replica && !rare->stream &&
+           !rare->awaits_ms && !rare->save_ms && !rare->start_ms && !rare->resumed_ms &&
+           !rare->unprepared && !ph_rcu_load(&rare->replicas) && !ph_rcu_load(&rare->labeled) &&
+           !ph_rcu_load(&rare->unfits) &&
            !atomic_load_explicit(&rare->setting, memory_order_relaxed);
 }

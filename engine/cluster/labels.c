@@ -77,7 +77,7 @@ void ph_labels_review(struct ph_hub *hub, struct ph_entry *entry)
     if (!labeled)
         return;
     bool newer = entry->clock > ph_entry_rare(entry)->labeled_for;
-    if (newer && (!wanted || ph_entry_rare(entry)->anew > ph_entry_rare(entry)->labeled_for ||
+    if (newer && (!wanted || ph_entry_more(entry)->anew > ph_entry_rare(entry)->labeled_for ||
                   (labeled->asked && !ph_spec_equal(labeled->asked, wanted))))
         ph_directory_label(hub->directory, entry, NULL);
     else if (wanted && labeled->asked != wanted &&

@@ -1,7 +1,7 @@
 /*
- * The fields that an entry (entry.h) has only while something happens to its child, or while the
- * child is pinned. The record is made at the first write, by ph_entry_edit_more, and freed after a
- * grace period when ph_directory_trim finds it empty.
+ * The fields that an entry (entry.h) has only while something happens to its child, or if the child
+ * is pinned or was restarted. The record is made at the first write, by ph_entry_edit_more, and
+ * freed after a grace period when ph_directory_trim finds it empty.
  */
 #ifndef PH_ENGINE_CLUSTER_MORE_H
 #define PH_ENGINE_CLUSTER_MORE_H
@@ -33,6 +33,10 @@ struct ph_more {
     /* By directory_log.c: */
     struct ph_departure *departure; /* of a child that leaves or has left, else NULL */
 
+    /* By claim.c, directory.c: here, so that a child stays usual (routine.h) after a restart. */
+    uint64_t anew;     /* clock of the latest restart or replacement; 0: none */
+    uint64_t replaced; /* with the `anew` of a replacement: origin of the intent before it */
+
     /* By claim.c: */
     struct ph_claim claim; /* of the instance here, until its placement has it; see rivals.h */
     uint32_t claimed;      /* number of the instance that `claim` belongs to */
@@ -47,6 +51,7 @@ static inline bool ph_more_is_empty(const struct ph_more *more)
 {
     return !more->pinned.clock && !more->move && !more->pending && !more->departure &&
            !more->retained && !more->came_epoch && !more->claim.born && !more->parting &&
+           !more->anew &&
            atomic_load_explicit(&more->rare, memory_order_relaxed) == &ph_nothing_rare;
 }
 

@@ -133,10 +133,11 @@ static void begin_anew_if_urgent(const struct ph_hub *hub, struct ph_entry *entr
 static void begin_anew_if_asked(struct ph_entry *entry)
 {
     const struct ph_rare *rare = ph_entry_rare(entry);
-    if (!rare->retry_ms || rare->retry_ms == PH_NEVER || rare->anew <= rare->tried_clock ||
+    uint64_t anew = ph_entry_more(entry)->anew;
+    if (!rare->retry_ms || rare->retry_ms == PH_NEVER || anew <= rare->tried_clock ||
         ph_consent_pauses(entry))
         return;
-    ph_entry_edit(entry)->tried_clock = rare->anew;
+    ph_entry_edit(entry)->tried_clock = anew;
     if (rare->retry_ms > rare->called_off_ms + STANDBY_END_MS)
         ph_entry_edit(entry)->retry_ms = rare->called_off_ms + STANDBY_END_MS;
     ph_fit_forget_refusals(entry);

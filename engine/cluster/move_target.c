@@ -136,7 +136,7 @@ static bool belongs_here(const struct ph_cluster *cluster, const struct ph_entry
 static bool is_replaced(const struct ph_entry *entry, const struct offer *offer)
 {
     return (offer->state_length || offer->attached) && !offer->left &&
-           entry->clock > offer->version.clock && ph_entry_rare(entry)->anew == entry->clock &&
+           entry->clock > offer->version.clock && ph_entry_more(entry)->anew == entry->clock &&
            !ph_entry_spec_rcu(entry)->configured;
 }
 

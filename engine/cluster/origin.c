@@ -35,7 +35,7 @@ uint64_t ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
     /* That child was stopped since, and this is a new one. But a waiting job keeps its epoch when
      * it is replaced. */
     if (!entry->ran && placed.state != PH_STATE_BACKOFF &&
-        ph_placement_epoch(at) < ph_entry_rare(entry)->anew)
+        ph_placement_epoch(at) < ph_entry_more(entry)->anew)
         return 0;
     struct ph_member *member = hub->cluster->members[at->member];
     ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),

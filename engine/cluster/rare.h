@@ -38,11 +38,7 @@ struct ph_rare {
     uint64_t labeled_epoch; /* with `labeled`: epoch of the instance that set the labels */
     uint64_t labeled_for;   /* with `labeled`: clock of the intent that its instance began for */
 
-    /* By claim.c, directory.c: */
-    uint64_t anew; /* clock of the latest restart or replacement; 0: none */
-
     /* By directory.c: */
-    uint64_t replaced;    /* with the `anew` of a replacement: origin of the intent before it */
     uint64_t edited_from; /* see ph_entry_is_edit_of; 0: none */
 
     /* By fit.c: */

@@ -105,7 +105,7 @@ static bool is_missed(const struct ph_hub *hub, const struct ph_entry *entry,
                       struct ph_dropped dropped)
 {
     if (!dropped.clock || dropped.clock != entry->clock ||
-        ph_entry_rare(entry)->anew > dropped.epoch || ph_entry_more(entry)->retained ||
+        ph_entry_more(entry)->anew > dropped.epoch || ph_entry_more(entry)->retained ||
         !ph_stream_applies(hub, entry) || !ph_quorum_is_exclusive(hub) ||
         was_restarted_since(entry, dropped.clock, dropped.epoch))
         return false;

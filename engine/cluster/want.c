@@ -138,10 +138,10 @@ void ph_cluster_want_no_more(struct ph_hub *hub, struct ph_entry *entry)
 void ph_cluster_withdraw(struct ph_hub *hub, struct ph_entry *entry)
 {
     uint64_t clock = entry->clock;
-    const struct ph_rare *rare = ph_entry_rare(entry);
-    bool changed = entry->first || rare->anew == clock;
+    const struct ph_more *more = ph_entry_more(entry);
+    bool changed = entry->first || more->anew == clock;
     if (changed && !is_inherited(hub, entry))
-        want_none_at(hub, entry, ph_version_lifted(clock + 1, entry->first ? 0 : rare->replaced));
+        want_none_at(hub, entry, ph_version_lifted(clock + 1, entry->first ? 0 : more->replaced));
     else
         ph_cluster_want_no_more(hub, entry);
 }

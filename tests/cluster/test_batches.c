@@ -88,6 +88,44 @@ static void lasting_moves_are_seen_by_others(void **state)
     assert_int_equal(half(c, 2)->by_state[PH_STATE_MOVING], 50);
 }
 
+/* So do those of a mass stop, so that most children need one row. */
+static void lasting_stops_are_seen_by_others(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, "w-[1..50]");
+    c->nodes[0]->lingers = true;
+    fake_stop(fc_hub(c, 1), "w-[1..50]");
+    for (unsigned waited = 0; waited <= 1; waited++) {
+        fc_run(c, waited ? 20 : 10);
+        fake_assert_state(fc_hub(c, 0), "w-50", PH_STATE_STOPPING);
+        const struct ph_entry *entry = ph_directory_find_rcu(half(c, 2)->directory, "w-50", 4);
+        assert_int_equal(ph_placement_state(ph_entry_first_rcu(entry)),
+                         waited ? PH_STATE_STOPPING : PH_STATE_RUNNING);
+    }
+}
+
+static bool assert_not_rare(void *arg, struct ph_entry *entry)
+{
+    (void)arg;
+    assert_false(ph_entry_has_rare(entry));
+    return true;
+}
+
+/* A rare record would triple its entry, and keep it from the reconciler's short way for good. */
+static void restarted_or_replaced_child_stays_usual(void **state)
+{
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = *state;
+    start_on_first(c, few);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 1), "w-[1..4]"), 1000), 0);
+    assert_int_equal(
+        fc_wait(c, fake_start_with(fc_hub(c, 1), "w-[5..8]", "args=new", replace), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 1000), 0);
+    assert_states(c, 8, "born n1 n2");
+    for (unsigned node = 0; node < 3; node++)
+        ph_directory_each_rcu(half(c, node)->directory, assert_not_rare, NULL);
+}
+
 /* Each node needs the rows of the other one, behind those that wait. */
 static void exchange_of_children_waits_for_no_row(void **state)
 {
@@ -274,6 +312,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(many_share_requests_and_answers),
         TEST(lasting_moves_are_seen_by_others),
+        TEST(lasting_stops_are_seen_by_others),
+        TEST(restarted_or_replaced_child_stays_usual),
         TEST(exchange_of_children_waits_for_no_row),
         TEST(older_node_gets_no_batch),
         TEST(exceptions_do_not_hold_the_others),

@@ -1,5 +1,5 @@
-/* fixed_work start|again|move|hot|each|dispatch|call|tick COUNT: that work on two hubs with virtual
- * time. callgrind is told where it begins. */
+/* fixed_work start|stop|again|move|hot|restarted|each|dispatch|call|tick COUNT: that work on two
+ * hubs with virtual time. callgrind is told where it begins. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,7 +95,13 @@ static int work(struct fake_cluster *cluster, const char *what, unsigned long co
     fc_start(cluster, 0, ids);
     if (strcmp(what, "start") == 0)
         return 0;
-    failed = move(cluster, ids, "n1", PH_MOVE_COLD);
+    if (strcmp(what, "stop") == 0) {
+        CALLGRIND_START_INSTRUMENTATION;
+        return fc_wait(cluster, fake_stop(fc_hub(cluster, 0), ids), 60000);
+    }
+    if (strcmp(what, "restarted") == 0)
+        failed = fc_wait(cluster, fake_restart(fc_hub(cluster, 0), ids), 60000);
+    failed |= move(cluster, ids, "n1", PH_MOVE_COLD);
     CALLGRIND_START_INSTRUMENTATION;
     failed |= move(cluster, ids, "n2", strcmp(what, "hot") == 0 ? PH_MOVE_HOT : PH_MOVE_COLD);
     return failed || fc_local(cluster, 1) != count;

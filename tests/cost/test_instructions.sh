@@ -22,9 +22,11 @@ hold()
 failed=0
 hub='ph_hub_submit ph_hub_work ph_hub_end_batch' # of both nodes
 hold start 13538 "$hub" fixed_work start 2000
-hold again 16998 "$hub" fixed_work again 2000
+hold stop 12479 "$hub" fixed_work stop 2000
+hold again 14124 "$hub" fixed_work again 2000
 hold move 23606 "$hub" fixed_work move 2000
 hold hot 27742 "$hub" fixed_work hot 2000
+hold restarted 25471 "$hub" fixed_work restarted 2000
 hold each 25305 "$hub" fixed_work each 2000
 hold dispatch 2416 "$hub" fixed_work dispatch 2000
 hold tick 4155 "$hub" fixed_work tick 100

@@ -361,7 +361,8 @@ static bool assert_slim(void *arg, struct ph_entry *entry)
 {
     const struct ph_more *more = ph_entry_more(entry);
     (void)arg;
-    if (!entry->misplaced && !more->pinned.clock && !more->departure && !ph_entry_has_rare(entry))
+    if (!entry->misplaced && !more->pinned.clock && !more->departure && !more->anew &&
+        !ph_entry_has_rare(entry))
         assert_ptr_equal(more, &ph_nothing_more);
     return true;
 }
