@@ -65,6 +65,31 @@ static void step_of_moves_sends_few_large_specs(void **state)
     fc_destroy(c);
 }
 
+/* The node that would start the child must not hear that it has gone before it knows why. */
+static void end_behind_a_queue_of_pins_causes_no_start(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    start_large(c, N2, 128, "on=n2");
+    assert_int_equal(
+        fc_wait(c, fake_start_with(fc_hub(c, N1), id, "restart=transient", replace), 100), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, N1, id, "n2"), 100), 0);
+    assert_int_equal(fc_wait(c, fc_moves(c, N1, PH_MOVES_PAUSE), 100), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, N1, id, NULL), 100), 0);
+    uint64_t starts = fc_starts(c);
+    fc_hub(c, N2)->hub.slice_max = PH_SERIES_MAX;
+    fc_pin(c, N2, "a-[1..128]", "n2");
+    fc_run(c, 5);
+    fc_exit(c, N2, id, 0);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    assert_int_equal(fc_starts(c), starts);
+    fc_destroy(c);
+}
+
 /* A node that joins gets all of them, but not at once. */
 static void step_of_a_repair_sends_few_large_specs(void **state)
 {
@@ -146,6 +171,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(step_sends_few_large_specs),
         cmocka_unit_test(step_of_moves_sends_few_large_specs),
+        cmocka_unit_test(end_behind_a_queue_of_pins_causes_no_start),
         cmocka_unit_test(step_of_a_repair_sends_few_large_specs),
         cmocka_unit_test(largest_spec_is_not_sent_for_each_child),
         cmocka_unit_test(record_of_the_journal_has_few_large_specs),
