@@ -132,7 +132,8 @@ static bool is_gone_from_here(const struct ph_hub *hub, const struct ph_entry *e
     const struct ph_more *more = ph_entry_more(entry);
     const struct ph_pending *pending = more->pending;
     return !entry->has_child && !more->move && !more->came_epoch && !ph_entry_has_rare(entry) &&
-           (!pending || (pending->verb == PH_EVENT_STOP && !pending->next)) && is_calm(hub);
+           !entry->left_not && (!pending || (pending->verb == PH_EVENT_STOP && !pending->next)) &&
+           is_calm(hub);
 }
 
 /* The same as `look` for a child that is not wanted. */

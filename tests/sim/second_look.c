@@ -18,7 +18,7 @@ void sim_real_touch(struct ph_hub *, struct ph_entry *);
 bool sim_real_reconcile(struct ph_hub *, struct ph_entry *);
 
 /* The first facts are actions. The others are notes, which may wait for the next look. */
-enum { ACTIONS = 5, FACTS = 11 };
+enum { ACTIONS = 5, FACTS = 12 };
 
 /* What a look can change. */
 struct facts {
@@ -50,6 +50,7 @@ static struct facts facts_of(const struct ph_hub *hub, const struct ph_entry *en
         {"`misplaced`", entry->misplaced},
         {"`waiting`", entry->waiting},
         {"`waits_pinned`", entry->waits_pinned},
+        {"`left_not`", entry->left_not},
         {"`sole`", entry->sole},
         {"`came_epoch`", ph_entry_more(entry)->came_epoch},
     }};
