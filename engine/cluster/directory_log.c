@@ -239,6 +239,13 @@ const struct ph_placement *ph_directory_log_peek(const struct ph_directory *dire
     return own ? ph_entry_placement(ph_own_entry(own), 0) : NULL;
 }
 
+const struct ph_entry *ph_directory_log_peek_gone(const struct ph_directory *directory,
+                                                  uint16_t member)
+{
+    struct ph_own *own = directory->cursor[member];
+    return own && !ph_directory_log_peek(directory, member) ? ph_own_entry(own) : NULL;
+}
+
 void ph_directory_log_follow(struct ph_directory *directory, uint16_t member, uint16_t other)
 {
     directory->cursor[member] = directory->cursor[other];

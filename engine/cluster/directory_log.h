@@ -37,6 +37,8 @@ struct ph_log_entry {
 bool ph_directory_log_next(struct ph_directory *, uint16_t member, struct ph_log_entry *);
 /* The placement of that next entry; NULL: there is no entry, or its child is gone. */
 const struct ph_placement *ph_directory_log_peek(const struct ph_directory *, uint16_t member);
+/* The child of that next entry if it is gone, else NULL. */
+const struct ph_entry *ph_directory_log_peek_gone(const struct ph_directory *, uint16_t member);
 /* The member is sent what the other one was sent: its cursor takes the same place. */
 void ph_directory_log_follow(struct ph_directory *, uint16_t member, uint16_t other);
 bool ph_directory_log_at_end(const struct ph_directory *, uint16_t member);

@@ -3,7 +3,6 @@
  * members. */
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/cluster/intents.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/replicas.h"
@@ -54,18 +53,6 @@ static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_en
     ph_text_fini(&why);
 }
 
-/* The row of a child that has gone may overtake its tombstone, which waits behind other intents.
- * The starter would take the child over then, and run a finished job again. */
-static __attribute__((noinline)) void send_tombstone_ahead(struct ph_hub *hub,
-                                                           const struct ph_entry *entry)
-{
-    uint16_t starter = ph_cluster_starter(hub->cluster, entry);
-    if (starter == 0 || starter == PH_NO_MEMBER)
-        return;
-    ph_intents_tell_surely(hub, hub->cluster->members[starter], entry);
-    ph_cluster_send_told(hub, hub->cluster->members[starter]);
-}
-
 /* Publishes what the child here does now as this node's placement. A standby instance has none,
  * because the child still runs on its source. */
 void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
@@ -75,8 +62,6 @@ void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
         if (!own || !ph_cluster_restate_own(hub, entry, own))
             place_own(hub, entry);
     } else if (own || !ph_entry_spec_rcu(entry)) {
-        if (own && entry->pushing && !ph_entry_spec_rcu(entry))
-            send_tombstone_ahead(hub, entry);
         ph_directory_place(hub->directory, entry, 0, NULL, NULL);
     }
 }

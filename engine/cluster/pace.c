@@ -64,8 +64,20 @@ static bool may_hold_moving(const struct ph_hub *hub, const struct ph_member *me
     return hub->now_ms - member->received.last_ms > UNRIPE_MS;
 }
 
+/* The starter of a child takes it over if it hears first that it is gone: a job would run again.
+ * The tombstone cannot go ahead instead, since it must follow the note that the job has failed. */
+static __attribute__((noinline)) bool awaits_tombstone(const struct ph_hub *hub,
+                                                       const struct ph_member *member)
+{
+    const struct ph_entry *gone = ph_directory_log_peek_gone(hub->directory, member->slot);
+    return gone && gone->pushing && !ph_entry_spec_rcu(gone) && !member->sync.snapshot &&
+           ph_cluster_starter(hub->cluster, gone) != 0;
+}
+
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
+    if (hub->cluster->push.entries.count && awaits_tombstone(hub, member))
+        return hub->now_ms + 1;
     const uint64_t *counts = hub->snapshot.by_state;
     uint64_t changing =
         counts[PH_STATE_STARTING] + counts[PH_STATE_STOPPING] + counts[PH_STATE_MOVING];

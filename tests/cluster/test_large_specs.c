@@ -90,6 +90,32 @@ static void end_behind_a_queue_of_pins_causes_no_start(void **state)
     fc_destroy(c);
 }
 
+/* Nor that it is not wanted any more before it knows that it has failed. */
+static void failure_behind_a_queue_of_pins_holds_back_its_dependents(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char job[16], after[32];
+    fc_start_one(c, job);
+    snprintf(after, sizeof after, "after=%s on=n1", job);
+    start_large(c, N2, 128, "on=n2");
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N1), job), 100), 0);
+    c->nodes[N2]->slow = true;
+    fake_start(fc_hub(c, N1), job, "restart=temporary on=n2");
+    fc_run_until_at(c, job, N2);
+    fake_start(fc_hub(c, N1), "app", after);
+    fc_run(c, 100);
+    uint64_t starts = fc_starts(c);
+    fc_hub(c, N2)->hub.slice_max = PH_SERIES_MAX;
+    fc_pin(c, N2, "a-[1..128]", "n2");
+    fc_run(c, 5);
+    fc_exit(c, N2, job, 1);
+    fc_run(c, 5000);
+    assert_int_equal(fc_where(c, job), FC_NOWHERE);
+    assert_int_equal(fc_starts(c), starts);
+    fc_destroy(c);
+}
+
 /* A node that joins gets all of them, but not at once. */
 static void step_of_a_repair_sends_few_large_specs(void **state)
 {
@@ -172,6 +198,7 @@ int main(void)
         cmocka_unit_test(step_sends_few_large_specs),
         cmocka_unit_test(step_of_moves_sends_few_large_specs),
         cmocka_unit_test(end_behind_a_queue_of_pins_causes_no_start),
+        cmocka_unit_test(failure_behind_a_queue_of_pins_holds_back_its_dependents),
         cmocka_unit_test(step_of_a_repair_sends_few_large_specs),
         cmocka_unit_test(largest_spec_is_not_sent_for_each_child),
         cmocka_unit_test(record_of_the_journal_has_few_large_specs),
