@@ -1,7 +1,8 @@
 /*
  * The fields that an entry (entry.h) has only while something happens to its child, or if the child
- * is pinned or was restarted. The record is made at the first write, by ph_entry_edit_more, and
- * freed after a grace period when ph_directory_trim finds it empty.
+ * is pinned, or was restarted, replaced or started over its tombstone. The record is made at the
+ * first write, by ph_entry_edit_more, and freed after a grace period when ph_directory_trim finds
+ * it empty.
  */
 #ifndef PH_ENGINE_CLUSTER_MORE_H
 #define PH_ENGINE_CLUSTER_MORE_H

@@ -104,7 +104,7 @@ int ph_session_await_up(struct ph_session *session, struct ph_op *op, const stru
     struct said said = {.session = session};
     struct ph_hub *hub = session->hub;
     bool unlimited = timeout_ms == UINT64_MAX;
-    /* An earlier look would judge the instances that the request has yet to replace. */
+    /* No instance of this request can be late before that, only one that it has yet to replace. */
     int rc = ph_op_wait(op, unlimited ? PH_START_TIMEOUT_MS : timeout_ms, &session->waiter);
     while (unlimited && rc == PH_ETIMEOUT && !is_stuck(hub, ids))
         rc = ph_op_wait(op, LOOK_MS, &session->waiter);
