@@ -337,6 +337,10 @@ static void start_asks_again_about_a_child_that_came_back(void **state)
         c->drop[PH_FRAME_OUTCOMES] = silent;
         fake_stop(fc_hub(c, BYSTANDER), id);
         struct ph_op *start = fake_start(fc_hub(c, BYSTANDER), id, "");
+        fc_run(c, 60);
+        c->pipes[SOURCE][BYSTANDER].full = true; /* a row `starting` would cause a question, too */
+        fc_run(c, 200);
+        c->pipes[SOURCE][BYSTANDER].full = false;
         assert_int_equal(fc_wait(c, start, 20000), 0);
         assert_int_equal(c->drop[PH_FRAME_OUTCOMES], 0);
         assert_int_equal(fc_where(c, id), SOURCE);
