@@ -70,8 +70,7 @@ static __attribute__((noinline)) bool awaits_tombstone(const struct ph_hub *hub,
                                                        const struct ph_member *member)
 {
     const struct ph_entry *gone = ph_directory_log_peek_gone(hub->directory, member->slot);
-    return gone && gone->pushing && !ph_entry_spec_rcu(gone) && !member->sync.snapshot &&
-           ph_cluster_starter(hub->cluster, gone) != 0;
+    return gone && gone->pushing && !ph_entry_spec_rcu(gone) && !member->sync.snapshot;
 }
 
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
