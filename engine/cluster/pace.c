@@ -75,7 +75,7 @@ static __attribute__((noinline)) bool awaits_tombstone(const struct ph_hub *hub,
 
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
-    if (hub->cluster->push.entries.count && awaits_tombstone(hub, member))
+    if (hub->cluster->push.backlog && awaits_tombstone(hub, member))
         return hub->now_ms + 1;
     const uint64_t *counts = hub->snapshot.by_state;
     uint64_t changing =

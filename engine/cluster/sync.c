@@ -105,6 +105,7 @@ void ph_cluster_push_work(struct ph_hub *hub)
     unsigned left = ph_hub_slice(hub, PH_SERIES_SENT);
     for (size_t bytes = 0; left && bytes < PH_INTENTS_BYTES && hub->cluster->push.entries.count;)
         bytes += push_some(hub, &left);
+    hub->cluster->push.backlog = hub->cluster->push.entries.count != 0;
 }
 
 /* ---- Intents: repair ----------------------------------------------------------------------- */

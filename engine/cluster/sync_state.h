@@ -19,6 +19,7 @@ struct ph_push {
     uint64_t sent;       /* last number sent */
     uint64_t acked;      /* last number that another member of the view is known to have */
     uint64_t held_clock; /* another member has the own intents up to this clock */
+    bool backlog;        /* the last step could not send all `entries` */
     bool again;          /* a scan queues again what no other member has */
     uint64_t again_from; /* value of `queued` when it began */
     /* When it last ended, all such intents had been queued after `full` and up to `whole`. */
