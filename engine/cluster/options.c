@@ -41,8 +41,9 @@ struct ph_shared_options {
     bool was_stored, unsaved;
     uint64_t saved_call; /* number of the journal write with the last record */
     uint16_t from; /* member that the agreed options came from; its `partition` may have to wait */
-    uint64_t joined_ms;       /* since when it waits with that member in the view, or 0 */
-    bool has[PH_MEMBERS_MAX]; /* members that are known to have these options */
+    uint64_t joined_ms;           /* since when it waits with that member in the view, or 0 */
+    bool has[PH_MEMBERS_MAX];     /* members that are known to have these options */
+    bool differs[PH_MEMBERS_MAX]; /* members that told other lines last */
     /* Session in which the refusal of a member was reported, so that it is reported once. */
     uint64_t refused[PH_MEMBERS_MAX];
     bool parts;        /* sessions with members that do not know these options are to be ended */
@@ -434,6 +435,18 @@ static void take(struct ph_hub *hub, struct ph_member *member,
     }
 }
 
+/* A member that takes its session for begun does not greet again when it adopts options, but only
+ * tells them. The frame before each hello neither asks nor brings news, so hellos cannot chase each
+ * other. */
+static void greet_if_agreed(struct ph_hub *hub, struct ph_member *member, bool same, bool asks)
+{
+    struct ph_shared_options *shared = hub->shared;
+    bool news = asks || shared->differs[member->slot];
+    shared->differs[member->slot] = !same;
+    if (same && news && !member->connected && shared->refused[member->slot] == member->info.peer)
+        ph_member_hello_later(member);
+}
+
 void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     struct ph_shared_options *shared = hub->shared;
@@ -460,10 +473,7 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     bool awaited = shared->waiting && !shared->has[member->slot] && (same || taken);
     if (asks || taken || behind || awaited)
         ph_options_tell(hub, member, awaited);
-    /* A member that takes its session for begun does not greet again when it adopts options, but
-     * only asks. The frame before each hello does not ask, so hellos cannot chase each other. */
-    if (asks && same && !member->connected && shared->refused[member->slot] == member->info.peer)
-        ph_member_hello_later(member);
+    greet_if_agreed(hub, member, same, asks);
     answer(hub);
 }
 

@@ -7,8 +7,10 @@
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "engine/base/prng.h"
 
 /* A session may break while both nodes go on: what was under way is lost, and another session
  * begins before either is taken for dead. */
@@ -352,6 +354,43 @@ static void repair_that_came_too_early_is_asked_for_again(void **state)
 
 #define SESSION_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void link_in_random_order(struct fake_cluster *c, unsigned nodes, struct ph_prng *prng)
+{
+    for (unsigned tries = 0; tries < 12; tries++) {
+        unsigned a = (unsigned)ph_prng_below(prng, nodes), b = (unsigned)ph_prng_below(prng, nodes);
+        if (a != b && !c->pipes[a][b].linked)
+            fc_link(c, a, b);
+        fc_run(c, ph_prng_below(prng, 4));
+    }
+    fc_link_all(c);
+}
+
+/* Nodes that begin together take options from each other amid their hellos, so one of a pair may
+ * accept the session that the other one refuses. That must not last until the next retry. */
+static void sessions_begin_as_soon_as_the_options_agree(void **state)
+{
+    static const char *const own[] = {"", "move.rate=5", "distribution=even", "partition=majority"};
+    enum { NODES = PH_COUNT_OF(own) };
+    (void)state;
+    for (uint64_t seed = 1; seed <= 300; seed++) {
+        struct ph_prng prng;
+        ph_prng_init(&prng, seed);
+        struct fake_cluster *c = fc_create(0, "");
+        for (unsigned node = 0; node < NODES; node++) {
+            fc_begin(c, node, own[ph_prng_below(&prng, NODES)]);
+            for (unsigned to = 0; to < NODES; to++)
+                c->pipes[node][to].late_ms = ph_prng_below(&prng, 12);
+        }
+        link_in_random_order(c, NODES, &prng);
+        fc_run(c, 300);
+        for (unsigned node = 0; node < NODES; node++)
+            for (uint16_t slot = 1; slot < NODES; slot++)
+                if (!fc_hub(c, node)->hub.cluster->members[slot]->connected)
+                    fail_msg("seed %u: n%u lacks a session", (unsigned)seed, node + 1);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +410,7 @@ int main(void)
         cmocka_unit_test(start_that_was_taken_back_is_no_success),
         cmocka_unit_test(replacement_is_not_answered_by_the_old_instance),
         cmocka_unit_test(repair_that_came_too_early_is_asked_for_again),
+        cmocka_unit_test(sessions_begin_as_soon_as_the_options_agree),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
