@@ -8,6 +8,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
+#include "engine/cluster/allowed.h"
 #include "engine/cluster/balancer.h"
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
@@ -36,6 +37,23 @@ const char *ph_member_state_name(enum ph_member_state state)
     return names[state];
 }
 
+static struct ph_members *create_list(size_t room)
+{
+    struct ph_members *list =
+        ph_alloc(sizeof *list + room * sizeof *list->list + ph_rule_memo_bytes(room));
+    list->memo = (struct ph_rule_memo *)&list->list[room];
+    return list;
+}
+
+struct ph_members *ph_members_copy(const struct ph_members *members)
+{
+    struct ph_members *copy = create_list(members->count + 1u);
+    struct ph_rule_memo *memo = copy->memo;
+    memcpy(copy, members, sizeof *members + members->count * sizeof *members->list);
+    copy->memo = memo;
+    return copy;
+}
+
 void ph_members_list_owners(struct ph_members *list, const bool *may_own)
 {
     uint64_t hashes[PH_MEMBERS_MAX] = {0};
@@ -54,6 +72,7 @@ void ph_members_list_owners(struct ph_members *list, const bool *may_own)
     ph_owners_init(&list->owners, hashes, list->has_traits ? weights : NULL, count, order);
     for (uint32_t i = 0; i < count; i++)
         list->owner_slot[i] = slots[order[i]];
+    ph_rule_memo_clear(list->memo);
 }
 
 /* The view or the nodes that may own children have changed. All members must learn that, and
@@ -147,7 +166,7 @@ void ph_cluster_publish(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     (void)ph_due_take(cluster, PH_DUE_PUBLISH);
-    struct ph_members *list = ph_alloc(sizeof *list + cluster->count * sizeof list->list[0]);
+    struct ph_members *list = create_list(cluster->count);
     list->count = cluster->count;
     list->in_view = cluster->in_view;
     list->view = cluster->view;
@@ -190,8 +209,7 @@ uint16_t ph_members_find(const struct ph_members *members, const char *name, siz
  * last. */
 static int rank(const struct ph_members *members, const struct ph_placement *placement)
 {
-    enum ph_state state = (enum ph_state)atomic_load_explicit(
-        &((struct ph_placement *)(uintptr_t)placement)->state, memory_order_relaxed);
+    enum ph_state state = ph_placement_state(placement);
     if (placement->member >= members->count || !members->list[placement->member].in_view)
         return 0;
     return state == PH_STATE_RUNNING ? 3 : state == PH_STATE_MOVING ? 1 : 2;
@@ -201,7 +219,6 @@ const struct ph_placement *ph_entry_shown_rcu(const struct ph_members *members,
                                               const struct ph_entry *entry, enum ph_state *state)
 {
     const struct ph_placement *best = NULL;
-    struct ph_placed placed;
     for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
          at = ph_placement_next_rcu(at))
         if (!best || rank(members, at) > rank(members, best))
@@ -210,46 +227,6 @@ const struct ph_placement *ph_entry_shown_rcu(const struct ph_members *members,
         *state = PH_STATE_STARTING;
         return NULL;
     }
-    ph_placement_read_rcu(best, &placed);
-    *state = rank(members, best) == 0 ? PH_STATE_UNKNOWN : placed.state;
+    *state = rank(members, best) == 0 ? PH_STATE_UNKNOWN : ph_placement_state(best);
     return best;
-}
-
-bool ph_entry_is_unfit_on(const struct ph_entry *entry, uint64_t node)
-{
-    const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry);
-    while (at && at->node != node)
-        at = ph_unfit_next_rcu(at);
-    return at != NULL;
-}
-
-bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *spec,
-                       const struct ph_entry *entry)
-{
-    return ph_rules_allow(spec, info->name, &info->traits) &&
-           !(entry && ph_entry_is_unfit_on(entry, info->name_hash));
-}
-
-struct ph_candidate ph_members_candidate(const struct ph_members *members, uint16_t slot)
-{
-    const struct ph_member_info *info = &members->list[slot];
-    double load = members->leader == PH_NO_MEMBER ? 0 : (double)info->load / PH_LOAD_FULL;
-    return (struct ph_candidate){info->name, info->traits.labels, info->traits.weight, load};
-}
-
-void ph_members_keep_preferred(const struct ph_members *members, const char *id,
-                               const struct ph_spec *spec, bool *among)
-{
-    uint32_t ranks[PH_OWNERS_MAX], best = UINT32_MAX;
-    for (uint32_t i = 0; i < members->owners.count; i++) {
-        if (!among[i])
-            continue;
-        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
-        const struct ph_candidate node = ph_members_candidate(members, members->owner_slot[i]);
-        ranks[i] =
-            members->placer.rank(id, &node, ph_rule_match(spec->on, info->name, &info->traits));
-        best = ranks[i] < best ? ranks[i] : best;
-    }
-    for (uint32_t i = 0; i < members->owners.count; i++)
-        among[i] = among[i] && ranks[i] == best;
 }

@@ -110,6 +110,7 @@ struct ph_members {
     uint32_t quorum_needed_left;         /* votes needed after one node leaves in an orderly way */
     struct ph_owners owners;             /* nodes that may own children, for ph_owner_of */
     uint16_t owner_slot[PH_MEMBERS_MAX]; /* slot of owners.nodes[i] */
+    struct ph_rule_memo *memo;           /* behind the list, or NULL; see allowed.h */
     struct ph_member_info list[];
 };
 
@@ -124,18 +125,22 @@ uint16_t ph_members_find(const struct ph_members *, const char *name, size_t len
 const char *ph_members_congested(const struct ph_members *, enum ph_audience, const char *nodes);
 
 /* In a read section: has the node with that name hash announced that it cannot run the child? */
-bool ph_entry_is_unfit_on(const struct ph_entry *, uint64_t node);
+static inline bool ph_entry_is_unfit_on(const struct ph_entry *entry, uint64_t node)
+{
+    const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry);
+    while (at && at->node != node)
+        at = ph_unfit_next_rcu(at);
+    return at != NULL;
+}
+
 /* In a read section: may that member run the child by the rules of its spec, and by what it has
  * announced (fit.h)? `entry` may be NULL. */
-bool ph_member_may_run(const struct ph_member_info *, const struct ph_spec *,
-                       const struct ph_entry *);
-
-/* Under distribution=guided `on=` is in the order of preference. Of the owners in `among`, keeps
- * those with the best rank. */
-void ph_members_keep_preferred(const struct ph_members *, const char *id, const struct ph_spec *,
-                               bool *among);
-/* A member as strategies see it. */
-struct ph_candidate ph_members_candidate(const struct ph_members *, uint16_t slot);
+static inline bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *spec,
+                                     const struct ph_entry *entry)
+{
+    return ph_rules_allow(spec, info->name, &info->traits) &&
+           !(entry && ph_entry_is_unfit_on(entry, info->name_hash));
+}
 
 static inline uint64_t ph_entry_spread_to(const struct ph_entry *entry)
 {
@@ -159,6 +164,8 @@ uint16_t ph_members_steered_owner(const struct ph_members *, const struct ph_ent
                                   const struct ph_spec *, uint16_t first);
 /* May the strategies give the child another owner on other members, for a moment? */
 bool ph_members_may_differ(const struct ph_members *, const struct ph_entry *);
+/* A copy with room for one more member, for the caller to change and free. */
+struct ph_members *ph_members_copy(const struct ph_members *);
 /* Fills `owners`, `owner_slot` and `has_traits` from the list. `may_own` is by slot. */
 void ph_members_list_owners(struct ph_members *, const bool *may_own);
 

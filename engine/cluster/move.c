@@ -7,6 +7,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
+#include "engine/cluster/allowed.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 

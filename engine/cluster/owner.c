@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "engine/base/base.h"
+#include "engine/cluster/allowed.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
@@ -119,8 +120,7 @@ static uint32_t choose(const struct ph_members *members, const char *id, uint64_
     const struct ph_owners *owners = &members->owners;
     const uint64_t wishes[] = {pin_of(entry), spread_to};
     bool among[PH_OWNERS_MAX];
-    for (uint32_t i = 0; i < owners->count; i++)
-        among[i] = ph_member_may_run(&members->list[members->owner_slot[i]], spec, entry);
+    ph_members_allow(members, spec, entry, among);
     for (size_t i = 0; i < PH_COUNT_OF(wishes); i++) {
         uint32_t wished = ph_owners_find_pin(owners, wishes[i]);
         if (wished < owners->count && among[wished])
@@ -185,10 +185,13 @@ static uint16_t chosen_owner(const struct ph_members *members,
 {
     struct ph_candidate nodes[PH_OWNERS_MAX];
     uint16_t slots[PH_OWNERS_MAX];
+    bool among[PH_OWNERS_MAX];
     size_t count = 0;
+    if (spec)
+        ph_members_allow(members, spec, entry, among);
     for (uint32_t i = 0; i < members->owners.count; i++) {
         uint16_t slot = members->owner_slot[i];
-        if (spec && !ph_member_may_run(&members->list[slot], spec, entry))
+        if (spec && !among[i])
             continue;
         slots[count] = slot;
         nodes[count++] = ph_members_candidate(members, slot);

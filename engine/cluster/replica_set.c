@@ -4,6 +4,8 @@
 
 #include "engine/cluster/replicas.h"
 
+#include "engine/cluster/allowed.h"
+
 /* ---- The order ------------------------------------------------------------------------------- */
 
 static const struct ph_member_info *owner_at(const struct ph_members *members, uint32_t index)
@@ -22,6 +24,17 @@ static bool may_have(const struct ph_members *members, const struct ph_entry *en
     const struct ph_replica *replica = ph_entry_replica_rcu(entry, slot);
     return ph_member_may_run(&members->list[slot], spec, entry) &&
            !(replica && ph_replica_pauses(replica->report.state));
+}
+
+/* The same for each owner. */
+static void find_able(const struct ph_members *members, const struct ph_entry *entry,
+                      const struct ph_spec *spec, bool *among)
+{
+    ph_members_allow(members, spec, entry, among);
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        for (uint32_t i = 0; ph_replica_pauses(at->report.state) && i < members->owners.count; i++)
+            among[i] &= members->owner_slot[i] != at->member;
 }
 
 static bool have_same_value(const struct ph_member_info *a, const struct ph_member_info *b,
@@ -56,53 +69,59 @@ struct choice {
 
 static void occupy(const struct ph_members *members, struct choice *choice, uint16_t slot)
 {
-    for (uint32_t i = 0; i < members->owners.count; i++) {
+    for (uint32_t i = 0; i < members->owners.count; i++)
         choice->free[i] &= members->owner_slot[i] != slot;
+    for (uint32_t i = 0; choice->label && i < members->owners.count; i++)
         choice->apart[i] =
             choice->apart[i] && choice->free[i] &&
             !have_same_value(owner_at(members, i), &members->list[slot], choice->label);
-    }
 }
 
-static void choose(const struct ph_members *members, const struct ph_entry *entry,
-                   const struct ph_spec *spec, uint16_t primary, bool *has)
+/* Sets the flags of the members that should have a replica, and returns how many. */
+static uint32_t choose(const struct ph_members *members, const struct ph_entry *entry,
+                       const struct ph_spec *spec, uint16_t primary, bool *has)
 {
     const struct ph_owners *owners = &members->owners;
     uint32_t wanted = members->redundancy->copies(entry->id, members->replica_factor);
-    struct choice choice = {.label = spec->spread ? ph_spread_label(spec->spread) : NULL};
-    for (uint32_t i = 0; i < owners->count; i++) {
-        uint16_t slot = members->owner_slot[i];
-        choice.free[i] = slot != primary && may_have(members, entry, spec, slot);
-        choice.apart[i] = choice.label != NULL;
-        has[slot] = choice.free[i] && wanted > owners->count;
+    uint32_t count = 0;
+    struct choice choice;
+    choice.label = spec->spread ? ph_spread_label(spec->spread) : NULL;
+    if (choice.label)
+        memset(choice.apart, true, owners->count);
+    find_able(members, entry, spec, choice.free);
+    for (uint32_t i = 0; wanted > owners->count && i < owners->count; i++) {
+        has[members->owner_slot[i]] = choice.free[i] && members->owner_slot[i] != primary;
+        count += has[members->owner_slot[i]];
     }
-    for (uint16_t last = primary; wanted > 1 && wanted <= owners->count; wanted--) {
+    for (uint16_t last = primary; count + 1 < wanted && wanted <= owners->count; count++) {
         occupy(members, &choice, last);
         uint32_t best =
             choice.label ? best_among(members, entry, spec, choice.apart) : owners->count;
         if (best == owners->count)
             best = best_among(members, entry, spec, choice.free);
         if (best == owners->count)
-            return;
+            break;
         last = members->owner_slot[best];
         has[last] = true;
     }
+    return count;
 }
 
 void ph_replica_set_rcu(const struct ph_members *members, const struct ph_entry *entry,
                         uint16_t primary, struct ph_replica_set *set)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    *set = (struct ph_replica_set){.ready = true};
+    uint32_t missing = 0;
+    *set = (struct ph_replica_set){.surplus = false};
     if (members->replica_factor && spec && !ph_spec_is_job(spec))
-        choose(members, entry, spec, primary, set->has);
-    for (uint16_t slot = 0; slot < members->count; slot++) {
-        if (!members->list[slot].in_view)
-            continue;
-        const struct ph_replica *replica = ph_entry_replica_rcu(entry, slot);
-        set->ready &= !set->has[slot] || ph_replica_is_ready(replica);
-        set->surplus |= !set->has[slot] && replica && !ph_replica_pauses(replica->report.state);
-    }
+        missing = choose(members, entry, spec, primary, set->has);
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        if (set->has[at->member])
+            missing -= ph_replica_is_ready(at);
+        else if (at->member < members->count && members->list[at->member].in_view)
+            set->surplus |= !ph_replica_pauses(at->report.state);
+    set->ready = missing == 0;
 }
 
 /* One that has the state of the primary comes before one that has not. */
@@ -113,10 +132,10 @@ uint16_t ph_replica_heir_rcu(const struct ph_members *members, const struct ph_e
     bool runs[PH_OWNERS_MAX], ready[PH_OWNERS_MAX];
     if (!spec || !ph_entry_first_replica_rcu(entry))
         return PH_NO_MEMBER;
+    ph_members_allow(members, spec, entry, runs);
     for (uint32_t i = 0; i < owners->count; i++) {
         const struct ph_replica *replica = ph_entry_replica_rcu(entry, members->owner_slot[i]);
-        runs[i] = replica && replica->report.state == PH_STATE_RUNNING &&
-                  ph_member_may_run(owner_at(members, i), spec, entry);
+        runs[i] &= replica && replica->report.state == PH_STATE_RUNNING;
         ready[i] = runs[i] && ph_replica_is_ready(replica);
     }
     uint32_t best = best_among(members, entry, spec, ready);
@@ -133,8 +152,7 @@ bool ph_replica_keeps_primary_rcu(const struct ph_members *members, const struct
         members->redundancy->copies(entry->id, members->replica_factor) < 2)
         return false;
     bool among[PH_OWNERS_MAX], has[PH_MEMBERS_MAX] = {false};
-    for (uint32_t i = 0; i < members->owners.count; i++)
-        among[i] = may_have(members, entry, spec, members->owner_slot[i]);
+    find_able(members, entry, spec, among);
     uint32_t first = best_among(members, entry, spec, among);
     if (first == members->owners.count)
         return false;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "engine/base/prng.h"
+#include "engine/cluster/allowed.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
 

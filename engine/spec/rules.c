@@ -149,7 +149,8 @@ static bool matches(struct span selector, const char *name, const struct ph_trai
     return true;
 }
 
-unsigned ph_rule_match(const char *rule, const char *name, const struct ph_traits *traits)
+/* The number of the first selector that matches the node, from 1; 0: none. */
+static unsigned match(const char *rule, const char *name, const struct ph_traits *traits)
 {
     struct span list = whole(rule ? rule : "");
     for (unsigned number = 1; list.at; number++)
@@ -158,10 +159,11 @@ unsigned ph_rule_match(const char *rule, const char *name, const struct ph_trait
     return 0;
 }
 
-bool ph_rules_allow(const struct ph_spec *spec, const char *name, const struct ph_traits *traits)
+unsigned ph_rules_judge(const struct ph_spec *spec, const char *name,
+                        const struct ph_traits *traits)
 {
-    return (!spec->on || ph_rule_match(spec->on, name, traits)) &&
-           !ph_rule_match(spec->not_on, name, traits);
+    unsigned selector = match(spec->on, name, traits);
+    return (spec->on && !selector) || match(spec->not_on, name, traits) ? 0 : 1 + selector;
 }
 
 void ph_rules_print(const struct ph_spec *spec, struct ph_text *out)

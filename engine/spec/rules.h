@@ -31,8 +31,6 @@ const char *ph_traits_find(const struct ph_traits *, const char *key, size_t *le
 
 bool ph_rule_is_valid(const char *rule);   /* an empty text is no rule */
 bool ph_rule_has_labels(const char *rule); /* NULL is allowed */
-/* The number of the first selector that matches the node, from 1; 0: none. */
-unsigned ph_rule_match(const char *rule, const char *name, const struct ph_traits *);
 
 static inline bool ph_rules_exist(const struct ph_spec *spec)
 {
@@ -43,7 +41,16 @@ static inline bool ph_rules_exist(const struct ph_spec *spec)
 bool ph_spread_is_valid(const char *spread);
 const char *ph_spread_label(const char *spread);
 
-bool ph_rules_allow(const struct ph_spec *, const char *name, const struct ph_traits *);
+/* The *verdict* on a node. 0: the rules bar it. Otherwise 1, plus the number of the first selector
+ * of `on=` that matches it, from 1. */
+unsigned ph_rules_judge(const struct ph_spec *, const char *name, const struct ph_traits *);
+
+static inline bool ph_rules_allow(const struct ph_spec *spec, const char *name,
+                                  const struct ph_traits *traits)
+{
+    return !(spec->on || spec->not_on) || ph_rules_judge(spec, name, traits);
+}
+
 /* Appends the rules as they were written: "on=label:ssd not_on=n1". */
 void ph_rules_print(const struct ph_spec *, struct ph_text *out);
 

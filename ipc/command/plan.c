@@ -27,13 +27,6 @@ struct planner {
     bool too_many; /* then none is spread */
 };
 
-/* With room for one more. */
-static struct ph_members *copy_members(const struct ph_members *members)
-{
-    size_t bytes = sizeof *members + members->count * sizeof *members->list;
-    return memcpy(ph_alloc(bytes + sizeof *members->list), members, bytes);
-}
-
 /* Returns its slot: in a full list that of a former member, or PH_NO_MEMBER. */
 static uint16_t add_member(struct ph_members *members, const char *name,
                            const struct ph_traits *traits)
@@ -64,7 +57,7 @@ static void set_owner(struct ph_members *members, uint16_t slot, bool owns)
 static struct ph_members *read_members_rcu(struct ph_hub *hub)
 {
     if (ph_hub_directory(hub))
-        return copy_members(ph_members_rcu(hub));
+        return ph_members_copy(ph_members_rcu(hub));
     const struct ph_node *node = ph_host_of(hub)->node;
     struct ph_members *members = ph_alloc(sizeof *members + sizeof *members->list);
     (void)add_member(members, node->name, &node->traits);
@@ -274,7 +267,7 @@ int ph_plan_make(struct ph_hub *hub, struct ph_plan_change change, struct ph_pla
     struct planner *planner = ph_alloc(sizeof *planner);
     ph_rcu_enter();
     planner->before = read_members_rcu(hub);
-    planner->after = copy_members(planner->before);
+    planner->after = ph_members_copy(planner->before);
     int rc = change_members(planner->after, &change, is_drained_rcu(hub, change.node), error);
     if (rc == 0) {
         *plan = (struct ph_plan){.rows = ph_alloc(PH_PLAN_ROWS_MAX * sizeof *plan->rows)};
