@@ -46,6 +46,8 @@ struct ph_text *ph_lendable_own(struct ph_lendable *lendable)
 
 void ph_lendable_discard(struct ph_lendable *lendable)
 {
+    if (!lendable->loan && !lendable->text.data)
+        return;
     if (lendable->loan && !is_back(lendable->loan))
         ph_loan_return(lendable->loan);
     else
