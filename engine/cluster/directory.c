@@ -475,10 +475,9 @@ static bool is_needed(const struct ph_entry *entry, uint64_t before_ms)
     return !ph_entry_is_tombstone(entry) || ph_entry_first_rcu(entry) ||
            ph_entry_first_unfit_rcu(entry) || entry->has_child || ph_entry_more(entry)->pending ||
            ph_entry_move(entry) || rare->merge || ph_entry_more(entry)->retained ||
-           ph_entry_more(entry)->parting || rare->mail || rare->fit || rare->seat ||
-           rare->replica || rare->stream || ph_entry_first_replica_rcu(entry) ||
-           entry->own.number || entry->queued || entry->pushing || entry->noted || entry->waiting ||
-           entry->waits_pinned;
+           ph_entry_more(entry)->parting || rare->mail || rare->fit || rare->seat || rare->stream ||
+           ph_entry_has_replicas(entry) || entry->own.number || entry->queued || entry->pushing ||
+           entry->noted || entry->waiting || entry->waits_pinned;
 }
 
 bool ph_directory_has_stops(const struct ph_directory *directory, uint64_t from_ms)

@@ -39,12 +39,21 @@ static void prefetch_spec(const struct ph_terms *terms)
     ph_prefetch(&terms->spec->refs);
 }
 
+static void prefetch_replicas(const struct ph_entry *entry)
+{
+    ph_prefetch_bytes(ph_entry_first_replica_rcu(entry), sizeof(struct ph_replica));
+    if (ph_entry_own_replica(entry))
+        ph_child_prefetch(ph_entry_own_replica(entry));
+}
+
 static void prefetch_changes(const struct ph_entry *entry)
 {
     prefetch_spec(ph_rcu_load(&entry->terms));
     ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
     ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
     ph_prefetch_bytes(ph_entry_more(entry)->retained, PH_CACHE_LINE);
+    if (ph_entry_first_replica_rcu(entry))
+        prefetch_replicas(entry);
     if (entry->has_child)
         ph_prefetch_bytes(ph_entry_child(entry)->supervision, 2 * (size_t)PH_CACHE_LINE);
 }

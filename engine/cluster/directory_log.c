@@ -3,6 +3,7 @@
  * directory_log.h. */
 #include "engine/cluster/directory_log.h"
 
+#include "engine/base/base.h"
 #include "engine/base/slab.h"
 #include "engine/cluster/directory_inside.h"
 
@@ -228,6 +229,8 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
         next->moved_generation = departure->moved_generation;
     }
     directory->cursor[member] = ph_deref(own->next);
+    if (own->next) /* it is loaded while this row is packed */
+        ph_prefetch_bytes(ph_own_entry(directory->cursor[member]), PH_CACHE_LINE);
     directory->touched++;
     return true;
 }

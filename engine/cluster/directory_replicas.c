@@ -1,6 +1,6 @@
 /* The list of an entry's replicas, as their nodes report them. Readers may be in it, so a record is
  * replaced, never changed. See replica_list.h. */
-#include "engine/base/alloc.h"
+#include "engine/base/slab.h"
 #include "engine/base/tsan.h"
 #include "engine/cluster/directory_inside.h"
 
@@ -19,17 +19,17 @@ uint64_t ph_directory_replicas(const struct ph_directory *directory, uint16_t me
 static void replace(struct ph_directory *directory, struct ph_entry *entry,
                     struct ph_replica *known, struct ph_replica *next)
 {
-    _Atomic(struct ph_replica *) *link = &ph_entry_edit(entry)->replicas;
-    while (ph_rcu_load(link) != known)
-        link = &ph_rcu_load(link)->next;
+    _Atomic ph_ref *link = &ph_entry_edit_more(entry)->replicas;
+    for (struct ph_replica *at; (at = ph_ref_load(link)) != known;)
+        link = &at->next;
     struct ph_replica *rest = known ? ph_replica_next_rcu(known) : NULL;
     if (next) {
-        atomic_init(&next->next, rest);
+        atomic_init(&next->next, ph_ref_of(rest));
         PH_TSAN_RELEASE(next);
     }
-    ph_rcu_publish(link, next ? next : rest);
+    ph_ref_publish(link, next ? next : rest);
     count(directory, next ? next->member : known->member, (next != NULL) - (known != NULL));
-    ph_directory_discard(directory, known, ph_free);
+    ph_directory_discard(directory, known, ph_slab_free);
 }
 
 static bool is_same(const struct ph_replica_report *a, const struct ph_replica_report *b)
@@ -50,7 +50,7 @@ bool ph_directory_note_replica(struct ph_directory *directory, struct ph_entry *
     if (!known && !report)
         return false;
     if (report) {
-        next = ph_alloc(sizeof *next);
+        next = ph_slab_alloc(directory->slabs, sizeof *next);
         next->round = directory->round[member];
         next->member = member;
         next->report = *report;

@@ -31,9 +31,8 @@ struct ph_rare *ph_entry_edit(struct ph_entry *entry)
 bool ph_rare_is_empty(const struct ph_rare *rare)
 {
     return !rare->mail && !rare->edited_from && !rare->moved_to && !rare->retry_ms && !rare->fit &&
-           !rare->seat && !rare->deferred_ms && !rare->merge && !rare->replica && !rare->stream &&
-           !rare->awaits_ms && !rare->save_ms && !rare->start_ms && !rare->resumed_ms &&
-           !rare->unprepared && !ph_rcu_load(&rare->replicas) && !ph_rcu_load(&rare->labeled) &&
-           !ph_rcu_load(&rare->unfits) &&
+           !rare->seat && !rare->deferred_ms && !rare->merge && !rare->stream && !rare->awaits_ms &&
+           !rare->save_ms && !rare->start_ms && !rare->resumed_ms && !rare->unprepared &&
+           !ph_rcu_load(&rare->labeled) && !ph_rcu_load(&rare->unfits) &&
            !atomic_load_explicit(&rare->setting, memory_order_relaxed);
 }

@@ -101,7 +101,7 @@ struct ph_entry {
 
 /* The other fields for reading: zeros if the entry has none. The hub's actor asks again after each
  * call that may change the entry, since the records come and go. Other threads may read only the
- * pin and the atomic fields of the rare record. */
+ * atomic fields of the two records. */
 static inline const struct ph_more *ph_entry_more(const struct ph_entry *entry)
 {
     return entry->own_more;

@@ -165,7 +165,7 @@ void ph_cluster_demote(struct ph_hub *hub, struct ph_entry *entry)
 struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
                                    const struct ph_launch *launch)
 {
-    struct ph_child *child = ph_entry_has_rare(entry) ? ph_replicas_take(hub, entry) : NULL;
+    struct ph_child *child = ph_entry_own_replica(entry) ? ph_replicas_take(hub, entry) : NULL;
     entry->launching = true;
     if (child)
         promote(hub, entry, child, launch);

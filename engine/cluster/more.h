@@ -1,8 +1,8 @@
 /*
  * The fields that an entry (entry.h) has only while something happens to its child, or if the child
- * is pinned, or was restarted, replaced or started over its tombstone. The record is made at the
- * first write, by ph_entry_edit_more, and freed after a grace period when ph_directory_trim finds
- * it empty.
+ * is pinned, has replicas, or was restarted, replaced or started over its tombstone. The record is
+ * made at the first write, by ph_entry_edit_more, and freed after a grace period when
+ * ph_directory_trim finds it empty.
  */
 #ifndef PH_ENGINE_CLUSTER_MORE_H
 #define PH_ENGINE_CLUSTER_MORE_H
@@ -18,7 +18,13 @@ struct ph_more {
     _Atomic(struct ph_rare *) rare; /* mostly &ph_nothing_rare */
     _Atomic uint64_t pin;           /* node to keep it on, see ph_pin; 0: none */
 
-    /* By directory.c: only for the hub's actor, as are all fields below. */
+    /* By directory_replicas.c. Written by the hub's actor, read by any thread. */
+    _Atomic ph_ref replicas; /* list of struct ph_replica */
+
+    /* By replicas.c: only for the hub's actor, as are all fields below. */
+    ph_ref replica; /* the struct ph_child on this node */
+
+    /* By directory.c: */
     struct ph_version pinned; /* version of `pin` */
 
     /* By pending.c: */
@@ -52,7 +58,8 @@ static inline bool ph_more_is_empty(const struct ph_more *more)
 {
     return !more->pinned.clock && !more->move && !more->pending && !more->departure &&
            !more->retained && !more->came_epoch && !more->claim.born && !more->parting &&
-           !more->anew &&
+           !more->anew && !more->replica &&
+           !atomic_load_explicit(&more->replicas, memory_order_relaxed) &&
            atomic_load_explicit(&more->rare, memory_order_relaxed) == &ph_nothing_rare;
 }
 

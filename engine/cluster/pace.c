@@ -73,6 +73,29 @@ static __attribute__((noinline)) bool awaits_tombstone(const struct ph_hub *hub,
     return gone && gone->pushing && !ph_entry_spec_rcu(gone) && !member->sync.snapshot;
 }
 
+static bool is_passing(enum ph_state state)
+{
+    return state == PH_STATE_STARTING || state == PH_STATE_STOPPING;
+}
+
+static uint64_t replica_passing_since_ms(const struct ph_hub *hub, const struct ph_member *member)
+{
+    const struct ph_entry *entry = ph_directory_log_peek_gone(hub->directory, member->slot);
+    const struct ph_replica *replica = entry ? ph_entry_replica_rcu(entry, 0) : NULL;
+    return replica && is_passing(replica->report.state) ? replica->report.since_ms : PH_NEVER;
+}
+
+/* Since when the child of the member's next row is in a state that will soon end; or PH_NEVER. */
+static uint64_t passing_since_ms(const struct ph_hub *hub, const struct ph_member *member)
+{
+    const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
+    if (!next)
+        return hub->options.redundancy ? replica_passing_since_ms(hub, member) : PH_NEVER;
+    enum ph_state state = ph_placement_state(next);
+    bool passes = state == PH_STATE_MOVING ? may_hold_moving(hub, member) : is_passing(state);
+    return passes ? atomic_load_explicit(&next->since_ms, memory_order_relaxed) : PH_NEVER;
+}
+
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
     if (hub->cluster->push.backlog && awaits_tombstone(hub, member))
@@ -82,14 +105,11 @@ uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *membe
         counts[PH_STATE_STARTING] + counts[PH_STATE_STOPPING] + counts[PH_STATE_MOVING];
     if (member->sync.snapshot || changing < ph_hub_slice(hub, MASS))
         return 0;
-    const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
-    enum ph_state state = next ? ph_placement_state(next) : PH_STATES;
-    if (state == PH_STATE_MOVING ? !may_hold_moving(hub, member)
-                                 : state != PH_STATE_STARTING && state != PH_STATE_STOPPING)
+    uint64_t since_ms = passing_since_ms(hub, member);
+    if (since_ms == PH_NEVER)
         return 0;
     changing = changing < PH_JOB_MOVES ? changing : PH_JOB_MOVES;
-    uint64_t ripe_ms =
-        atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS + changing / PER_MS;
+    uint64_t ripe_ms = since_ms + UNRIPE_MS + changing / PER_MS;
     return ripe_ms < member->sync.hold_ms ? ripe_ms : member->sync.hold_ms;
 }
 

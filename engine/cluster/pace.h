@@ -42,9 +42,9 @@ enum { PH_SLOW_STEP_MS = 10 };
 void ph_pace_note_slow_step(struct ph_hub *, uint64_t end_ms);
 
 /* The time from which the member's next row may be sent. In a mass start, stop or move most
- * children are done before a member could read that they have begun. So such a row, and with it the
- * rest of the log, waits a moment for the row that replaces it. The row of a child that has
- * ended waits as long as its tombstone does, in a backlog of intents. */
+ * children and replicas are done before a member could read that they have begun. So such a row,
+ * and with it the rest of the log, waits a moment for the row that replaces it. The row of a child
+ * that has ended waits as long as its tombstone does, in a backlog of intents. */
 uint64_t ph_pace_ripe_ms(const struct ph_hub *, const struct ph_member *);
 /* From `when_ms` on no row waits for its successor, until the log is sent to its end. Each
  * heartbeat asks for that, since members may need the whole log up to the number that it names

@@ -98,7 +98,7 @@ struct ph_replica_report {
 
 /* Constant, except for the first two fields, which are as those of struct ph_unfit. */
 struct ph_replica {
-    _Atomic(struct ph_replica *) next;
+    _Atomic ph_ref next;
     uint32_t round;
     uint16_t member;
     struct ph_replica_report report;
@@ -106,8 +106,7 @@ struct ph_replica {
 
 static inline struct ph_replica *ph_replica_next_rcu(const struct ph_replica *replica)
 {
-    return atomic_load_explicit(&((struct ph_replica *)(uintptr_t)replica)->next,
-                                memory_order_acquire);
+    return ph_ref_load_rare(&replica->next);
 }
 
 static inline struct ph_placement *ph_placement_next_rcu(const struct ph_placement *placement)

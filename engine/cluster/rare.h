@@ -21,9 +21,6 @@ struct ph_rare {
     /* By directory_failures.c, for the hub's actor. */
     struct cds_list_head failure; /* with the `setting` of a failed job: see failure_list.h */
 
-    /* By directory_replicas.c. Written by the hub's actor, read by any thread. */
-    _Atomic(struct ph_replica *) replicas;
-
     /* By spread.c. */
     _Atomic uint64_t spread_to;  /* hash of the name of the child's node, for any thread; 0: none */
     struct ph_spread_seat *seat; /* for the hub's actor; NULL: the child is not spread */
@@ -60,8 +57,7 @@ struct ph_rare {
     uint64_t resumed_ms;        /* when it came back, until it is up */
     bool unprepared;            /* its last standby instance did not come in time */
 
-    /* By replicas.c, replica_stream.c: */
-    struct ph_child *replica; /* on this node, or NULL */
+    /* By replica_stream.c: */
     struct ph_stream *stream; /* or NULL */
 
     /* By replica_set.c, replicas.c: */

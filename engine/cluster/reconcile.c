@@ -70,7 +70,7 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
         return;
     if (ph_replicas_block(hub, entry) && !ph_replicas_give_way(hub, entry))
         return;
-    if (ph_entry_has_rare(entry) && ph_stream_is_awaited(hub, entry))
+    if (ph_entry_has_replicas(entry) && ph_stream_is_awaited(hub, entry))
         return;
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
@@ -515,9 +515,11 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
     ph_cluster_note_own(hub, entry);
     if (ph_spread_is_used(hub, ph_entry_spec_rcu(entry)))
         ph_spread_review(hub, entry);
-    if (hub->options.redundancy || ph_entry_has_rare(entry))
-        ph_replicas_review(hub, entry);
+    bool may_have_replica =
+        (hub->options.redundancy || !ph_entry_is_plain(entry)) && ph_replicas_review(hub, entry);
     ph_cluster_recount(hub, entry);
+    if (may_have_replica)
+        ph_replicas_follow(hub, entry);
     if (ph_entry_more(entry)->pending)
         ph_cluster_settle(hub, entry);
     if (ph_entry_more(entry)->came_epoch && !entry->misplaced)
@@ -547,8 +549,7 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
 
 static void resume(const struct ph_entry *entry)
 {
-    struct ph_child *child =
-        entry->has_child ? ph_entry_child(entry) : ph_entry_rare(entry)->replica;
+    struct ph_child *child = entry->has_child ? ph_entry_child(entry) : ph_entry_own_replica(entry);
     if (child)
         ph_child_kind(child)->resume(child);
 }

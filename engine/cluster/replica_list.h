@@ -9,7 +9,7 @@ struct ph_directory;
 /* Any thread, in a read section. Those of members outside the view are in the list, too. */
 static inline struct ph_replica *ph_entry_first_replica_rcu(const struct ph_entry *entry)
 {
-    return ph_rcu_load(&ph_entry_rare(entry)->replicas);
+    return ph_ref_load_rare(&ph_rcu_load(&entry->more)->replicas);
 }
 
 static inline struct ph_replica *ph_entry_replica_rcu(const struct ph_entry *entry, uint16_t member)
@@ -21,6 +21,25 @@ static inline struct ph_replica *ph_entry_replica_rcu(const struct ph_entry *ent
 }
 
 /* ---- For the hub's actor --------------------------------------------------------------------- */
+
+/* The replica on this node, or NULL. */
+static inline struct ph_child *ph_entry_own_replica(const struct ph_entry *entry)
+{
+    return ph_entry_more(entry)->replica ? ph_deref(ph_entry_more(entry)->replica) : NULL;
+}
+
+/* Has any node one? That of this node may not be in the list yet. */
+static inline bool ph_entry_has_replicas(const struct ph_entry *entry)
+{
+    const struct ph_more *more = ph_entry_more(entry);
+    return more->replica | atomic_load_explicit(&more->replicas, memory_order_relaxed);
+}
+
+/* Has it neither replicas nor a rare record? */
+static inline bool ph_entry_is_plain(const struct ph_entry *entry)
+{
+    return !ph_entry_has_rare(entry) && !ph_entry_has_replicas(entry);
+}
 
 /* Notes the member's replica; NULL: it has none. For slot 0 it goes into the own log. Returns
  * whether anything has changed. */

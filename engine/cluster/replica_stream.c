@@ -342,7 +342,8 @@ static bool has_use_here(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_rare *rare = ph_entry_rare(entry);
     bool relayed = rare->stream && rare->stream->awaits_ms && starts_here(hub, entry);
-    return ph_stream_applies(hub, entry) && (entry->has_child || rare->replica || relayed);
+    return ph_stream_applies(hub, entry) &&
+           (entry->has_child || ph_entry_own_replica(entry) || relayed);
 }
 
 /* Of a state that is missed, only the fact that there was one stays. */
@@ -502,7 +503,7 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, id_length);
     /* The standby instance of a move may be the replica again, with the state that it has then. */
     if (!entry || !ph_stream_applies(hub, entry) ||
-        !(ph_entry_rare(entry)->replica || ph_move_is_standby(entry) || starts_here(hub, entry)))
+        !(ph_entry_own_replica(entry) || ph_move_is_standby(entry) || starts_here(hub, entry)))
         return;
     struct ph_stream *stream = stream_of(entry);
     if (!stream->awaits_ms && starts_here(hub, entry))

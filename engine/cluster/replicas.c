@@ -8,6 +8,11 @@
 #include "engine/spec/replaced.h"
 #include "engine/spec/spec.h"
 
+static void set_own(struct ph_entry *entry, struct ph_child *child)
+{
+    ph_entry_edit_more(entry)->replica = ph_ref_of(child);
+}
+
 static enum ph_role wanted_role(const struct ph_hub *hub)
 {
     return hub->options.replica_model == PH_REPLICA_ACTIVE_PASSIVE ? PH_ROLE_PASSIVE
@@ -23,7 +28,7 @@ static bool has_wanted_spec(const struct ph_entry *entry, const struct ph_child 
 
 static void report(struct ph_hub *hub, struct ph_entry *entry)
 {
-    const struct ph_child *child = ph_entry_rare(entry)->replica;
+    const struct ph_child *child = ph_entry_own_replica(entry);
     struct ph_child_info info;
     if (!child) {
         ph_directory_note_replica(hub->directory, entry, 0, NULL);
@@ -54,11 +59,15 @@ static void begin(struct ph_hub *hub, struct ph_entry *entry)
         ph_child_create(&hub->child_host, hub->kind_of(spec), entry->id, entry->id_length, spec);
     atomic_init(&child->route, PH_ROUTE_CLOSED);
     ph_child_set_role(child, wanted_role(hub));
-    (void)ph_past_forget(hub, entry->id, entry->id_length);
-    ph_entry_edit(entry)->replica = child;
+    if (ph_ref_load(&entry->published))
+        (void)ph_past_forget(hub, entry->id, entry->id_length);
+    set_own(entry, child);
     int rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the entry would have a child or a replica already */
+    entry->launching = true;
     ph_super_begin(hub, child, NULL, 0);
+    entry->launching = false;
+    report(hub, entry);
 }
 
 static void end(struct ph_hub *hub, struct ph_child *child)
@@ -77,7 +86,7 @@ static bool lingers(struct ph_hub *hub, const struct ph_entry *entry)
     uint64_t most_ms = hub->options.shutdown_timeout_ms / 2, for_ms = 2 * cluster->dead_after_ms;
     uint64_t until_ms = cluster->leaving_ms + (for_ms < most_ms ? for_ms : most_ms);
     if (!cluster->leaving || cluster->abandoned || hub->now_ms >= until_ms ||
-        !ph_entry_rare(entry)->replica || !ph_stream_is_warm(entry) ||
+        !ph_entry_own_replica(entry) || !ph_stream_is_warm(entry) ||
         (primary && ph_replica_pauses(ph_placement_state(primary))))
         return false;
     ph_due_scan_at(cluster, until_ms);
@@ -90,7 +99,7 @@ static bool outlasts_redundancy(struct ph_hub *hub, const struct ph_entry *entry
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    const struct ph_child *child = ph_entry_rare(entry)->replica;
+    const struct ph_child *child = ph_entry_own_replica(entry);
     if (!child || ph_child_state(child) != PH_STATE_RUNNING || !spec || ph_spec_is_job(spec) ||
         hub->now_ms >= cluster->replicas_until_ms ||
         !(ph_spread_is_due(hub, entry) || ph_cluster_owner(cluster, entry) == 0))
@@ -131,9 +140,13 @@ static bool has_old_instance(const struct ph_entry *entry, const struct ph_child
            ph_replica_is_outdated(ph_entry_replica_rcu(entry, 0), primary);
 }
 
-/* Only while the primary runs elsewhere. Otherwise the replica here may be needed next. */
-static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
+/* Only while the primary runs elsewhere. Otherwise the replica here may be needed next. A child
+ * that is not misplaced has just the replicas that it should have, unless one has to go ahead. */
+void ph_replicas_follow(struct ph_hub *hub, struct ph_entry *entry)
 {
+    if (!entry->misplaced && !ph_entry_spread_to(entry))
+        return;
+    struct ph_child *child = ph_entry_own_replica(entry);
     const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);
     struct ph_replica_set set;
     if (!primary || ph_placement_state(primary) != PH_STATE_RUNNING)
@@ -179,19 +192,19 @@ static void end_wait(const struct ph_hub *hub, struct ph_entry *entry)
         ph_entry_edit(entry)->awaits_ms = 0;
 }
 
-void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
+bool ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_child *child = ph_entry_rare(entry)->replica;
+    struct ph_child *child = ph_entry_own_replica(entry);
     end_wait(hub, entry);
     ph_directory_drop_replicas(hub->directory, entry);
     ph_stream_review(hub, entry);
     report(hub, entry);
     bool allowed = !entry->has_child && is_allowed(hub, entry);
-    if (child &&
-        !(allowed && ph_child_role(child) == wanted_role(hub) && follows_spec(hub, entry, child)))
-        end(hub, child);
-    else if (allowed)
-        follow_primary(hub, entry, child);
+    if (!child ||
+        (allowed && ph_child_role(child) == wanted_role(hub) && follows_spec(hub, entry, child)))
+        return allowed;
+    end(hub, child);
+    return false;
 }
 
 void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool gone)
@@ -200,37 +213,38 @@ void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool 
         return;
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, child->id, child->id_length);
     if (gone)
-        ph_entry_edit(entry)->replica = NULL;
-    ph_cluster_touch(hub, entry);
+        set_own(entry, NULL);
+    if (gone || !entry->launching || ph_child_state(child) != PH_STATE_STARTING)
+        ph_cluster_touch(hub, entry);
 }
 
 bool ph_replicas_block(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    const struct ph_child *child = ph_entry_rare(entry)->replica;
+    const struct ph_child *child = ph_entry_own_replica(entry);
     return child &&
            (ph_cluster_is_other_kind(hub, entry, child) || yields_to_owner(hub, entry, child));
 }
 
 bool ph_replicas_give_way(struct ph_hub *hub, struct ph_entry *entry)
 {
-    end(hub, ph_entry_rare(entry)->replica);
+    end(hub, ph_entry_own_replica(entry));
     report(hub, entry);
-    return !ph_entry_rare(entry)->replica;
+    return !ph_entry_own_replica(entry);
 }
 
 struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_child *child = ph_entry_rare(entry)->replica;
+    struct ph_child *child = ph_entry_own_replica(entry);
     if (!child)
         return NULL;
-    ph_entry_edit(entry)->replica = NULL;
+    set_own(entry, NULL);
     report(hub, entry);
     return child;
 }
 
 void ph_replicas_take_back(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
 {
-    ph_entry_edit(entry)->replica = child;
+    set_own(entry, child);
     ph_super_demote(hub, child);
     report(hub, entry);
 }

@@ -88,8 +88,10 @@ bool ph_replicas_await_recovery(const struct ph_hub *, const struct ph_entry *, 
 
 /* ---- replicas.c ------------------------------------------------------------------------------ */
 
-/* Starts or stops the replica here, and reports it. */
-void ph_replicas_review(struct ph_hub *, struct ph_entry *);
+/* Reports the replica here, and stops one that may not stay. True: this node may have one. */
+bool ph_replicas_review(struct ph_hub *, struct ph_entry *);
+/* After that and the recount: starts or stops it, as the nodes of the others demand. */
+void ph_replicas_follow(struct ph_hub *, struct ph_entry *);
 /* A child without an entry has changed its state, or is being removed. */
 void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);
 /* Does a replica hold the id here that cannot be promoted, being of another kind, or crashed or

@@ -23,7 +23,7 @@ static bool is_calm(const struct ph_hub *hub)
 static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return spec && spec->module && !ph_entry_has_rare(entry) && !ph_hub_guides(hub, spec) &&
+    return spec && spec->module && ph_entry_is_plain(entry) && !ph_hub_guides(hub, spec) &&
            is_calm(hub);
 }
 
@@ -131,7 +131,7 @@ static bool is_gone_from_here(const struct ph_hub *hub, const struct ph_entry *e
 {
     const struct ph_more *more = ph_entry_more(entry);
     const struct ph_pending *pending = more->pending;
-    return !entry->has_child && !more->move && !more->came_epoch && !ph_entry_has_rare(entry) &&
+    return !entry->has_child && !more->move && !more->came_epoch && ph_entry_is_plain(entry) &&
            !entry->left_not && (!pending || (pending->verb == PH_EVENT_STOP && !pending->next)) &&
            is_calm(hub);
 }

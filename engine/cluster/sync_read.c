@@ -146,7 +146,7 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
     if (placed.epoch > hub->last_epoch)
         hub->last_epoch = placed.epoch;
     bool gone = placed.state == PH_STATES;
-    bool detailed = !entry || ph_entry_has_rare(entry) ||
+    bool detailed = !entry || !ph_entry_is_plain(entry) ||
                     (numbers[PH_ROW_LABELED] | numbers[PH_ROW_UNFIT] | numbers[PH_ROW_REASON] |
                      numbers[PH_ROW_REPLICA]);
     if (detailed && member->protocol >= PH_PROTOCOL_EXTRAS)

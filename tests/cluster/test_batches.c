@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/move_batch.h"
@@ -124,6 +125,45 @@ static void restarted_or_replaced_child_stays_usual(void **state)
     assert_states(c, 8, "born n1 n2");
     for (unsigned node = 0; node < 3; node++)
         ph_directory_each_rcu(half(c, node)->directory, assert_not_rare, NULL);
+}
+
+/* The children run on n1, and their replicas on the other nodes. */
+static void add_replicas(struct fake_cluster *c, const char *ids)
+{
+    static const char line[] = "redundancy=replica\n";
+    start_on_first(c, ids);
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_OPTIONS, &op);
+    event->options.said = ph_copy_text(line, strlen(line));
+    fc_post_event(&fc_hub(c, 0)->hub, event);
+    fc_run(c, 1000);
+}
+
+/* A rare record for its replicas would double what each node has of a child. */
+static void child_with_replicas_needs_no_rare_record(void **state)
+{
+    struct fake_cluster *c = *state;
+    add_replicas(c, few);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 1000), 0);
+    fc_run(c, 1000);
+    assert_int_not_equal(fc_replicas(c, "w-1", true), 0);
+    for (unsigned node = 0; node < 3; node++)
+        ph_directory_each_rcu(half(c, node)->directory, assert_not_rare, NULL);
+}
+
+/* The rows of many replicas that stop wait like those of other children, and as briefly. */
+static void lasting_stops_of_replicas_are_seen_by_others(void **state)
+{
+    struct fake_cluster *c = *state;
+    add_replicas(c, "w-[1..200]");
+    c->nodes[1]->lingers = c->nodes[2]->lingers = true;
+    fake_stop(fc_hub(c, 0), "w-[1..200]");
+    for (unsigned waited = 0; waited <= 1; waited++) {
+        fc_run(c, waited ? 20 : 10);
+        const struct ph_entry *entry = ph_directory_find_rcu(half(c, 0)->directory, "w-200", 5);
+        assert_int_equal(ph_entry_first_replica_rcu(entry)->report.state,
+                         waited ? PH_STATE_STOPPING : PH_STATE_RUNNING);
+    }
 }
 
 /* Each node needs the rows of the other one, behind those that wait. */
@@ -314,6 +354,8 @@ int main(void)
         TEST(lasting_moves_are_seen_by_others),
         TEST(lasting_stops_are_seen_by_others),
         TEST(restarted_or_replaced_child_stays_usual),
+        TEST(child_with_replicas_needs_no_rare_record),
+        TEST(lasting_stops_of_replicas_are_seen_by_others),
         TEST(exchange_of_children_waits_for_no_row),
         TEST(older_node_gets_no_batch),
         TEST(exceptions_do_not_hold_the_others),

@@ -362,7 +362,7 @@ static bool assert_slim(void *arg, struct ph_entry *entry)
     const struct ph_more *more = ph_entry_more(entry);
     (void)arg;
     if (!entry->misplaced && !more->pinned.clock && !more->departure && !more->anew &&
-        !ph_entry_has_rare(entry))
+        ph_entry_is_plain(entry))
         assert_ptr_equal(more, &ph_nothing_more);
     return true;
 }

@@ -66,7 +66,7 @@ static void add_entry(const struct sim_hub *hub, const struct ph_entry *entry,
     hashes->misplaced += entry->misplaced;
     hashes->moves += ph_entry_move(entry) != NULL;
     hashes->children += ph_entry_child(entry) != NULL;
-    hashes->children += ph_entry_rare(entry)->replica != NULL;
+    hashes->children += ph_entry_own_replica(entry) != NULL;
     for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
          at = ph_replica_next_rcu(at))
         hashes->replicas[at->member]++;
@@ -278,7 +278,7 @@ static bool check_child(void *arg, struct ph_child *child)
     const struct ph_entry *entry =
         ph_directory_find_rcu(hub->hub.directory, child->id, child->id_length);
     EXPECT(hub,
-           entry && child == (ph_child_is_replica(child) ? ph_entry_rare(entry)->replica
+           entry && child == (ph_child_is_replica(child) ? ph_entry_own_replica(entry)
                                                          : ph_entry_child(entry)),
            "%s has %s in its registry, and the directory has another one", hub->node->name,
            child->id);
