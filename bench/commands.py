@@ -38,7 +38,7 @@ def figures(args, size):
         with contextlib.closing(Cluster(args, directory)) as cluster:
             cluster.found()
             cluster.grow([f"n{i}" for i in range(1, size)])
-            yield cluster.time(f"start {ids} module=counter tags=all")
+            yield cluster.time(f"start {ids} module=counter tags=all {args.spec}")
             cluster.time(f"migrate {ids} to n0")
             yield cluster.time(f"migrate {ids} to n1")
             yield cluster.time(f"restart {ids}")
@@ -51,6 +51,7 @@ def main():
     parser.add_argument("--children", type=int, default=500000, help="counters in the hub")
     parser.add_argument("--rounds", type=int, default=5, help="each with new nodes")
     parser.add_argument("--state", action="store_true", help="give each node a journal")
+    parser.add_argument("--spec", default="", help="further keys of the children, such as rules")
     args = parser.parse_args()
     if min(args.sizes) < 2 or args.children < 1 or args.rounds < 1:
         parser.error("it takes 2 nodes, a child and a round at least")

@@ -141,10 +141,10 @@ static bool has_old_instance(const struct ph_entry *entry, const struct ph_child
 }
 
 /* Only while the primary runs elsewhere. Otherwise the replica here may be needed next. A child
- * that is not misplaced has just the replicas that it should have, unless one has to go ahead. */
+ * that is not misplaced has just the replicas that it should have. */
 void ph_replicas_follow(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (!entry->misplaced && !ph_entry_spread_to(entry))
+    if (!entry->misplaced)
         return;
     struct ph_child *child = ph_entry_own_replica(entry);
     const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);

@@ -5,6 +5,7 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
+#include "engine/cluster/spread.h"
 #include "engine/spec/spec.h"
 
 /* A usual child is on this node, on one other node, or on both while it moves. */
@@ -16,14 +17,14 @@ static bool is_calm(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     return !(hub->fenced | cluster->forgetting | cluster->push.again | cluster->mixed |
-             cluster->abandoned) &&
-           !cluster->spread;
+             cluster->abandoned);
 }
 
 static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return spec && spec->module && ph_entry_is_plain(entry) && !ph_hub_guides(hub, spec) &&
+    return spec && spec->module && ph_entry_is_plain(entry) &&
+           hub->options.redundancy == PH_REDUNDANCY_SINGLE && !ph_spread_may_seat(hub, spec) &&
            is_calm(hub);
 }
 
@@ -112,6 +113,8 @@ static __attribute__((flatten)) uint16_t look(struct ph_hub *hub, struct ph_entr
     enum ph_state state = ph_placement_state(survey.live);
     bool in_transit = survey.count > 1 || state == PH_STATE_MOVING;
     uint16_t owner = in_transit ? PH_NO_MEMBER : ph_cluster_owner(hub->cluster, entry);
+    if (!in_transit && owner == PH_NO_MEMBER)
+        return PH_NO_MEMBER; /* it may need a keeper (guide.h) */
     bool strays = owner != PH_NO_MEMBER && owner != survey.live->member;
     ph_cluster_count(hub, entry, state, in_transit || strays);
     if (ph_entry_more(entry)->pending)
@@ -133,7 +136,7 @@ static bool is_gone_from_here(const struct ph_hub *hub, const struct ph_entry *e
     const struct ph_pending *pending = more->pending;
     return !entry->has_child && !more->move && !more->came_epoch && ph_entry_is_plain(entry) &&
            !entry->left_not && (!pending || (pending->verb == PH_EVENT_STOP && !pending->next)) &&
-           is_calm(hub);
+           !ph_spread_may_seat(hub, NULL) && is_calm(hub);
 }
 
 /* The same as `look` for a child that is not wanted. */

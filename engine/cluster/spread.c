@@ -156,6 +156,12 @@ void ph_spread_review(struct ph_hub *hub, struct ph_entry *entry)
         set_node(entry, 0);
 }
 
+bool ph_spread_is_off(const struct ph_hub *hub)
+{
+    const struct ph_spread *spread = hub->cluster->spread;
+    return spread && !spread->few && ph_directory_wanted_count(hub->directory) > PH_SPREAD_MAX;
+}
+
 bool ph_spread_is_due(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spread *spread = hub->cluster->spread;

@@ -59,6 +59,17 @@ static inline bool ph_spread_is_used(const struct ph_hub *hub, const struct ph_s
            (spec && spec->spread);
 }
 
+/* Under distribution=even: has a review noted that the hub has too many children, and has it still?
+ */
+bool ph_spread_is_off(const struct ph_hub *);
+
+/* Could that review do anything for an entry without a seat? `spec` may be NULL. */
+static inline bool ph_spread_may_seat(const struct ph_hub *hub, const struct ph_spec *spec)
+{
+    return (spec && spec->spread) ||
+           (hub->options.distribution == PH_DISTRIBUTION_EVEN && !ph_spread_is_off(hub));
+}
+
 /* The entry may have changed. */
 void ph_spread_review(struct ph_hub *, struct ph_entry *);
 /* Is the node of this child about to be chosen anew? Then it is neither started nor moved. */

@@ -337,6 +337,24 @@ static void join_is_not_settled_before_children_are_spread(void **state)
     }
 }
 
+/* The child that was one too many for distribution=even is stopped on the node that has nothing to
+ * give away. */
+static void all_nodes_notice_that_few_children_are_left(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "distribution=even");
+    fc_start(c, 0, "a[1..1000] last");
+    fc_settle(c);
+    assert_int_not_equal(fc_local(c, 0) / 2, fc_local(c, 1) / 2);
+    const char *emptier = fc_local(c, 0) < fc_local(c, 1) ? "n1" : "n2";
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "last", emptier), 5000), 0);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "last"), 5000), 0);
+    fc_settle(c);
+    assert_int_equal(fc_local(c, 0), 500);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +369,7 @@ int main(void)
         cmocka_unit_test(mover_chooses_hot_or_cold),
         cmocka_unit_test(different_tables_move_no_child_to_and_fro),
         cmocka_unit_test(join_is_not_settled_before_children_are_spread),
+        cmocka_unit_test(all_nodes_notice_that_few_children_are_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* fixed_work start|stop|again|move|hot|restarted|each|dispatch|call|tick COUNT: that work on two
- * hubs with virtual time. callgrind is told where it begins. */
+/* fixed_work start|stop|again|move|hot|restarted|each|ruled|replicas|dispatch|call|tick COUNT: that
+ * work on two hubs with virtual time. callgrind is told where it begins. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,6 +55,18 @@ static int each(struct fake_cluster *cluster, unsigned long count)
     return failed || move(cluster, ids, "n2", PH_MOVE_COLD) || fc_local(cluster, 1) != count;
 }
 
+/* Moves of children with rules, beside one that is spread. */
+static int ruled(struct fake_cluster *cluster, const char *ids, unsigned long count)
+{
+    int failed =
+        fc_wait(cluster, fake_start(fc_hub(cluster, 0), "web", "spread=node"), 60000) ||
+        fc_wait(cluster, fake_start(fc_hub(cluster, 0), ids, "on=n4,n3,n2,n1 not_on=label:spot"),
+                60000) ||
+        move(cluster, ids, "n1", PH_MOVE_COLD);
+    CALLGRIND_START_INSTRUMENTATION;
+    return failed || move(cluster, ids, "n2", PH_MOVE_COLD) || fc_local(cluster, 1) < count;
+}
+
 /* Ticks of a node whose many moves get no answer. */
 static int tick(struct fake_cluster *cluster, unsigned long count)
 {
@@ -85,7 +97,10 @@ static int work(struct fake_cluster *cluster, const char *what, unsigned long co
     if (strcmp(what, "tick") == 0)
         return tick(cluster, count);
     snprintf(ids, sizeof ids, "w-[1..%lu]", count);
-    if (strcmp(what, "start") == 0 || strcmp(what, "dispatch") == 0)
+    if (strcmp(what, "ruled") == 0)
+        return ruled(cluster, ids, count);
+    bool starts = strcmp(what, "start") == 0 || strcmp(what, "replicas") == 0;
+    if (starts || strcmp(what, "dispatch") == 0)
         CALLGRIND_START_INSTRUMENTATION;
     if (strcmp(what, "dispatch") == 0) {
         for (unsigned long i = 0; i < count; i++)
@@ -93,7 +108,7 @@ static int work(struct fake_cluster *cluster, const char *what, unsigned long co
         return failed;
     }
     fc_start(cluster, 0, ids);
-    if (strcmp(what, "start") == 0)
+    if (starts)
         return 0;
     if (strcmp(what, "stop") == 0) {
         CALLGRIND_START_INSTRUMENTATION;
@@ -109,7 +124,10 @@ static int work(struct fake_cluster *cluster, const char *what, unsigned long co
 
 int main(int argc, char **argv)
 {
-    struct fake_cluster *cluster = fc_create_settled(2, "");
+    if (argc != 3)
+        return 1;
+    bool replicas = strcmp(argv[1], "replicas") == 0;
+    struct fake_cluster *cluster = fc_create_settled(2, replicas ? "redundancy=replica" : "");
     fc_hub(cluster, 0)->quiet = fc_hub(cluster, 1)->quiet = true;
-    return argc != 3 || work(cluster, argv[1], strtoul(argv[2], NULL, 10)) != 0;
+    return work(cluster, argv[1], strtoul(argv[2], NULL, 10)) != 0;
 }

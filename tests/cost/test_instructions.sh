@@ -28,6 +28,8 @@ hold move 23606 "$hub" fixed_work move 2000
 hold hot 27742 "$hub" fixed_work hot 2000
 hold restarted 25471 "$hub" fixed_work restarted 2000
 hold each 25305 "$hub" fixed_work each 2000
+hold ruled 29291 "$hub" fixed_work ruled 2000
+hold replicas 31571 "$hub" fixed_work replicas 2000
 hold dispatch 2416 "$hub" fixed_work dispatch 2000
 hold tick 4155 "$hub" fixed_work tick 100
 hold answer 713 ph_cluster_read_answer fixed_work call 100000
