@@ -44,7 +44,7 @@ static unsigned judge(const struct ph_members *members, const struct ph_spec *sp
 static const uint16_t *recall(const struct ph_members *members, const struct ph_spec *spec)
 {
     struct ph_rule_memo *memo = members->memo;
-    uint64_t key = ph_mix(hash_of(spec->on), hash_of(spec->not_on)) | UINT64_C(1) << 63;
+    uint64_t key = ph_mix(ph_mix(hash_of(spec->on), 0), hash_of(spec->not_on)) | UINT64_C(1) << 63;
     for (uint64_t probe = 0; memo && probe < PROBES; probe++) {
         size_t row = (key + probe) % ROWS;
         uint16_t *verdicts = &memo->verdicts[row * members->owners.count];

@@ -43,7 +43,7 @@
  *   reconcile.c            compares intents with what runs, and acts on each difference
  *   routine.c              the same, quickly, for children without troubles
  *   placement.c            where a child is, and where it belongs (rendezvous.c)
- *   owner.c, guide.c       the owner of a child, and how one with placement rules gets there
+ *   owner.c, allowed.c     its owner, by rules and strategies; guide.c: how it gets there
  *   spread*.c              children that are spread evenly
  *   balancer.c             children go where the load is low
  *   replica*.c             further instances of a child, one of which follows it

@@ -46,9 +46,9 @@ struct ph_entry {
     /* By directory.c: */
     uint32_t index; /* position in the walk over all entries */
 
-    /* By launch.c, children.c: */
+    /* By launch.c, children.c, replicas.c: */
     bool has_child : 1; /* the published child is this entry's, and not a remembered one */
-    bool launching : 1; /* inside of ph_cluster_launch */
+    bool launching : 1; /* its child or replica is being begun, by a call that will report it */
 
     /* By messages.c: */
     bool moved_here : 1; /* the child came by a move, with the receive sequences of its messages */

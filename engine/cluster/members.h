@@ -1,6 +1,6 @@
 /*
- * The members of a hub as readers see them: an immutable list. The hub's actor publishes a new one
- * on each change; any thread reads it inside a read section.
+ * The members of a hub as readers see them: a list that is immutable but for its memo (allowed.h).
+ * The hub's actor publishes a new one on each change; any thread reads it inside a read section.
  *
  * A member has a *slot*, a small number that placements refer to. This node has slot 0. A slot
  * belongs to one node name until that node is gone and the list is full; the generation tells one

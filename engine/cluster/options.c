@@ -436,8 +436,8 @@ static void take(struct ph_hub *hub, struct ph_member *member,
 }
 
 /* A member that takes its session for begun does not greet again when it adopts options, but only
- * tells them. The frame before each hello neither asks nor brings news, so hellos cannot chase each
- * other. */
+ * tells them. The frame before a hello does not ask, and equal lines are news only once, so hellos
+ * cannot chase each other. */
 static void greet_if_agreed(struct ph_hub *hub, struct ph_member *member, bool same, bool asks)
 {
     struct ph_shared_options *shared = hub->shared;

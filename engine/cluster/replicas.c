@@ -62,7 +62,8 @@ static void begin(struct ph_hub *hub, struct ph_entry *entry)
     if (ph_ref_load(&entry->published))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
     set_own(entry, child);
-    int rc = ph_registry_publish(hub->registry, child);
+    int rc =
+        ph_registry_publish_at(hub->registry, (struct ph_table_place){.key = entry->id}, child);
     ph_assert(rc == 0); /* the entry would have a child or a replica already */
     entry->launching = true;
     ph_super_begin(hub, child, NULL, 0);

@@ -90,7 +90,7 @@ bool ph_replicas_await_recovery(const struct ph_hub *, const struct ph_entry *, 
 
 /* Reports the replica here, and stops one that may not stay. True: this node may have one. */
 bool ph_replicas_review(struct ph_hub *, struct ph_entry *);
-/* After that and the recount: starts or stops it, as the nodes of the others demand. */
+/* If so, after the recount: starts a replica that is missing here, or stops a needless one. */
 void ph_replicas_follow(struct ph_hub *, struct ph_entry *);
 /* A child without an entry has changed its state, or is being removed. */
 void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);

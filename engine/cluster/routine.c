@@ -23,7 +23,7 @@ static bool is_calm(const struct ph_hub *hub)
 static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return spec && spec->module && ph_entry_is_plain(entry) &&
+    return spec && spec->module && ph_entry_is_plain(entry) && !entry->left_not &&
            hub->options.redundancy == PH_REDUNDANCY_SINGLE && !ph_spread_may_seat(hub, spec) &&
            is_calm(hub);
 }

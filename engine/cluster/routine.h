@@ -1,8 +1,7 @@
 /*
- * The reconciler's short way, for *usual* children: module children that are not spread and have
- * no replicas, rivals or troubles, in a hub that is not fenced. When very many children start or
- * move, nearly all are. It also serves for a stopped child of any kind that is not on this node any
- * more.
+ * The reconciler's short way, for *usual* children: module children without `spread=`, rivals or
+ * troubles, in a hub without replicas that is not fenced. When very many children start or move,
+ * nearly all are. It also serves for a stopped child of any kind that is not on this node any more.
  *
  * It reads the placements once, and then does what reconcile.c would do. Whatever else it finds, it
  * leaves to reconcile.c, which may always look again: the simulator has it do so each time, and

@@ -59,8 +59,7 @@ static inline bool ph_spread_is_used(const struct ph_hub *hub, const struct ph_s
            (spec && spec->spread);
 }
 
-/* Under distribution=even: has a review noted that the hub has too many children, and has it still?
- */
+/* The hub has too many children for distribution=even, and a review has noted that. */
 bool ph_spread_is_off(const struct ph_hub *);
 
 /* Could that review do anything for an entry without a seat? `spec` may be NULL. */
