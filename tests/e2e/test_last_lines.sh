@@ -5,9 +5,13 @@
 
 PATIENT=(--dead-after 60s)
 node n1 --listen 'tcp://127.0.0.1:*' "${PATIENT[@]}"
-node n2 --listen 'tcp://127.0.0.1:*' --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/n1.log")" "${PATIENT[@]}"
-n2=$LAST
-on n1 'wait nodes = 2 and settled = true' || fail "two nodes"
+begin_n2()
+{
+    node n2 --listen 'tcp://127.0.0.1:*' --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/n1.log")" "${PATIENT[@]}"
+    n2=$LAST
+    on n1 'wait nodes = 2 and settled = true' || fail "two nodes"
+}
+begin_n2
 mkfifo "$DIR/go" "$DIR/pipe"
 LINE=%04000g
 COUNT=3500 # more than two takes of a feed, so that n2 keeps a rest while nobody reads
@@ -150,7 +154,11 @@ ends 0
 kill -CONT "$n2"
 has 'no answer from node n2: its last lines may be missing' "$DIR/follower.log"
 
-# A node that is lost meanwhile is reported as lost.
+# A node that is lost meanwhile is reported as lost. It is a new one, since one that stalls across a
+# ping, 30 s after it has connected, is lost only after dead-after (docs/wire.md).
+kill -TERM "$n2"
+expect_code 0 wait "$n2"
+begin_n2
 stall lost
 kill -KILL "$n2"
 ends 0
