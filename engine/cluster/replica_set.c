@@ -2,9 +2,8 @@
  * replicas.h. */
 #include <string.h>
 
-#include "engine/cluster/replicas.h"
-
 #include "engine/cluster/allowed.h"
+#include "engine/cluster/replicas.h"
 
 /* ---- The order ------------------------------------------------------------------------------- */
 
@@ -18,15 +17,7 @@ bool ph_replica_is_ready(const struct ph_replica *replica)
     return replica && replica->report.state == PH_STATE_RUNNING && !replica->report.cold;
 }
 
-static bool may_have(const struct ph_members *members, const struct ph_entry *entry,
-                     const struct ph_spec *spec, uint16_t slot)
-{
-    const struct ph_replica *replica = ph_entry_replica_rcu(entry, slot);
-    return ph_member_may_run(&members->list[slot], spec, entry) &&
-           !(replica && ph_replica_pauses(replica->report.state));
-}
-
-/* The same for each owner. */
+/* Sets the flags of the owners that may have a replica. */
 static void find_able(const struct ph_members *members, const struct ph_entry *entry,
                       const struct ph_spec *spec, bool *among)
 {
@@ -160,6 +151,15 @@ bool ph_replica_keeps_primary_rcu(const struct ph_members *members, const struct
     return holder == members->owner_slot[first] || has[holder];
 }
 
+static bool may_have(const struct ph_members *members, const struct ph_entry *entry,
+                     const struct ph_spec *spec, uint64_t node)
+{
+    bool able[PH_OWNERS_MAX];
+    uint32_t owner = ph_owners_find_pin(&members->owners, node);
+    find_able(members, entry, spec, able);
+    return owner < members->owners.count && able[owner];
+}
+
 /* A node that has to be empty soon would not wait for it. */
 bool ph_replica_goes_ahead_rcu(const struct ph_members *members, const struct ph_entry *entry,
                                uint16_t primary, uint16_t target)
@@ -170,7 +170,7 @@ bool ph_replica_goes_ahead_rcu(const struct ph_members *members, const struct ph
            !ph_pin_is_to(ph_entry_pin(entry), to->name_hash) && !from->leaving && !from->overdue &&
            members->replica_model == PH_REPLICA_ACTIVE_PASSIVE && spec &&
            ph_replica_wanted_rcu(members, entry, spec) > 1 &&
-           may_have(members, entry, spec, target);
+           may_have(members, entry, spec, to->name_hash);
 }
 
 bool ph_replica_lacks_nodes_rcu(const struct ph_members *members, const char *id,

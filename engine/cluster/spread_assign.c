@@ -10,7 +10,8 @@
 enum verdict { UNASKED, ALLOWED, BARRED };
 
 /* What was last read from the names and labels of the nodes. Most children have the same rules, and
- * reading the texts for each would take most of the time. */
+ * reading the texts for each would take most of the time. The memo of allowed.h may be full, and an
+ * assignment has to fit one step. */
 struct findings {
     const struct ph_spec *ruled;      /* a spec with the rules that `verdicts` are about */
     uint8_t verdicts[PH_MEMBERS_MAX]; /* by slot */
