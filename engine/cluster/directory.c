@@ -80,7 +80,7 @@ static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
     struct ph_more *more = ph_rcu_load(&entry->more);
     if (ph_entry_has_rare(entry))
         ph_directory_discard(directory, ph_rcu_load(&more->rare), ph_slab_free);
-    ph_directory_discard(directory, more->departure, ph_slab_free);
+    ph_directory_discard(directory, ph_deref(more->departure), ph_slab_free);
     if (more != &ph_nothing_more)
         ph_directory_discard(directory, more, ph_slab_free);
     ph_directory_discard(directory, entry, ph_slab_free);

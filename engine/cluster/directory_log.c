@@ -3,7 +3,6 @@
  * directory_log.h. */
 #include "engine/cluster/directory_log.h"
 
-#include "engine/base/base.h"
 #include "engine/base/slab.h"
 #include "engine/cluster/directory_inside.h"
 
@@ -11,14 +10,15 @@ enum { REMOVALS_OF_A_READER = 512 /* the others follow later */ };
 
 static struct ph_departure *departure_of(struct ph_own *own)
 {
-    return ph_entry_more(ph_own_entry(own))->departure;
+    ph_ref departure = ph_entry_more(ph_own_entry(own))->departure;
+    return departure ? ph_deref(departure) : NULL;
 }
 
 static void drop_departure(struct ph_entry *entry)
 {
     struct ph_more *more = ph_entry_edit_more(entry);
-    ph_slab_free(more->departure);
-    more->departure = NULL;
+    ph_slab_free(ph_deref(more->departure));
+    more->departure = 0;
 }
 
 static void log_unlink(struct ph_directory *directory, struct ph_own *own)
@@ -77,11 +77,12 @@ static uint64_t epoch_of(const struct ph_placement *placement)
 static struct ph_departure *depart(struct ph_entry *entry, const struct ph_placement *last)
 {
     struct ph_more *more = ph_entry_edit_more(entry);
-    if (!more->departure) {
-        more->departure = ph_slab_alloc(ph_slabs_of(entry), sizeof *more->departure);
-        more->departure->epoch = epoch_of(last);
-    }
-    return more->departure;
+    if (more->departure)
+        return ph_deref(more->departure);
+    struct ph_departure *departure = ph_slab_alloc(ph_slabs_of(entry), sizeof *departure);
+    departure->epoch = epoch_of(last);
+    more->departure = ph_ref_of(departure);
+    return departure;
 }
 
 void ph_directory_log_change(struct ph_directory *directory, struct ph_entry *entry,
@@ -229,8 +230,6 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
         next->moved_generation = departure->moved_generation;
     }
     directory->cursor[member] = ph_deref(own->next);
-    if (own->next) /* it is loaded while this row is packed */
-        ph_prefetch_bytes(ph_own_entry(directory->cursor[member]), PH_CACHE_LINE);
     directory->touched++;
     return true;
 }

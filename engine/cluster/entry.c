@@ -2,19 +2,27 @@
 
 #include "engine/base/slab.h"
 
+/* Records of one size share slabs. Lying between the entries, these would slow mass moves down. */
+_Static_assert(sizeof(struct ph_more) < offsetof(struct ph_entry, id) + PH_REF_WORD,
+               "no larger than an entry whose id has one character");
+
 const struct ph_rare ph_nothing_rare = {.mail = NULL};
 
 const struct ph_more ph_nothing_more = {.rare = (struct ph_rare *)(uintptr_t)&ph_nothing_rare};
 
+/* Not inlined, so that the later edits of a move do not pay for its registers. */
+static __attribute__((noinline)) struct ph_more *add_more(struct ph_entry *entry)
+{
+    struct ph_more *more = ph_slab_alloc(ph_slabs_of(entry), sizeof *more);
+    atomic_init(&more->rare, ph_rcu_load(&ph_nothing_more.rare));
+    ph_rcu_publish(&entry->more, more);
+    return more;
+}
+
 struct ph_more *ph_entry_edit_more(struct ph_entry *entry)
 {
     struct ph_more *more = ph_rcu_load(&entry->more);
-    if (more == &ph_nothing_more) {
-        more = ph_slab_alloc(ph_slabs_of(entry), sizeof *more);
-        atomic_init(&more->rare, ph_rcu_load(&ph_nothing_more.rare));
-        ph_rcu_publish(&entry->more, more);
-    }
-    return more;
+    return more == &ph_nothing_more ? add_more(entry) : more;
 }
 
 struct ph_rare *ph_entry_edit(struct ph_entry *entry)

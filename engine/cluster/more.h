@@ -21,8 +21,8 @@ struct ph_more {
     /* By directory_replicas.c. Written by the hub's actor, read by any thread. */
     _Atomic ph_ref replicas; /* list of struct ph_replica */
 
-    /* By replicas.c: only for the hub's actor, as are all fields below. */
-    ph_ref replica; /* the struct ph_child on this node */
+    /* By directory_log.c: only for the hub's actor, as are all fields below. */
+    ph_ref departure; /* struct ph_departure of a child that leaves or has left, else 0 */
 
     /* By directory.c: */
     struct ph_version pinned; /* version of `pin` */
@@ -37,9 +37,6 @@ struct ph_more {
     /* By retention.c: */
     struct ph_retained *retained; /* the state that the child has left with, or NULL */
 
-    /* By directory_log.c: */
-    struct ph_departure *departure; /* of a child that leaves or has left, else NULL */
-
     /* By claim.c, directory.c: here, so that a child stays usual (routine.h) after a restart. */
     uint64_t anew;     /* clock of the latest restart or replacement; 0: none */
     uint64_t replaced; /* with the `anew` of a replacement: origin of the intent before it */
@@ -49,7 +46,10 @@ struct ph_more {
     uint32_t claimed;      /* number of the instance that `claim` belongs to */
 
     /* By parting.c: */
-    uint32_t parting; /* ended instances whose last messages have not been collected yet */
+    uint32_t parting : 31; /* ended instances whose last messages have not been collected yet */
+
+    /* By replicas.c: */
+    bool has_replica : 1; /* the published child is this node's replica */
 };
 
 extern const struct ph_more ph_nothing_more;
@@ -58,7 +58,7 @@ static inline bool ph_more_is_empty(const struct ph_more *more)
 {
     return !more->pinned.clock && !more->move && !more->pending && !more->departure &&
            !more->retained && !more->came_epoch && !more->claim.born && !more->parting &&
-           !more->anew && !more->replica &&
+           !more->anew && !more->has_replica &&
            !atomic_load_explicit(&more->replicas, memory_order_relaxed) &&
            atomic_load_explicit(&more->rare, memory_order_relaxed) == &ph_nothing_rare;
 }

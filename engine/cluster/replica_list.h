@@ -25,14 +25,14 @@ static inline struct ph_replica *ph_entry_replica_rcu(const struct ph_entry *ent
 /* The replica on this node, or NULL. */
 static inline struct ph_child *ph_entry_own_replica(const struct ph_entry *entry)
 {
-    return ph_entry_more(entry)->replica ? ph_deref(ph_entry_more(entry)->replica) : NULL;
+    return ph_entry_more(entry)->has_replica ? ph_deref(entry->own_published) : NULL;
 }
 
 /* Has any node one? That of this node may not be in the list yet. */
 static inline bool ph_entry_has_replicas(const struct ph_entry *entry)
 {
     const struct ph_more *more = ph_entry_more(entry);
-    return more->replica | atomic_load_explicit(&more->replicas, memory_order_relaxed);
+    return more->has_replica || atomic_load_explicit(&more->replicas, memory_order_relaxed);
 }
 
 /* Has it neither replicas nor a rare record? */

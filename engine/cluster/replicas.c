@@ -8,11 +8,6 @@
 #include "engine/spec/replaced.h"
 #include "engine/spec/spec.h"
 
-static void set_own(struct ph_entry *entry, struct ph_child *child)
-{
-    ph_entry_edit_more(entry)->replica = ph_ref_of(child);
-}
-
 static enum ph_role wanted_role(const struct ph_hub *hub)
 {
     return hub->options.replica_model == PH_REPLICA_ACTIVE_PASSIVE ? PH_ROLE_PASSIVE
@@ -61,7 +56,7 @@ static void begin(struct ph_hub *hub, struct ph_entry *entry)
     ph_child_set_role(child, wanted_role(hub));
     if (ph_ref_load(&entry->published))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
-    set_own(entry, child);
+    ph_entry_edit_more(entry)->has_replica = true;
     int rc =
         ph_registry_publish_at(hub->registry, (struct ph_table_place){.key = entry->id}, child);
     ph_assert(rc == 0); /* the entry would have a child or a replica already */
@@ -214,7 +209,7 @@ void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool 
         return;
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, child->id, child->id_length);
     if (gone)
-        set_own(entry, NULL);
+        ph_entry_edit_more(entry)->has_replica = false;
     if (gone || !entry->launching || ph_child_state(child) != PH_STATE_STARTING)
         ph_cluster_touch(hub, entry);
 }
@@ -238,14 +233,14 @@ struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_child *child = ph_entry_own_replica(entry);
     if (!child)
         return NULL;
-    set_own(entry, NULL);
+    ph_entry_edit_more(entry)->has_replica = false;
     report(hub, entry);
     return child;
 }
 
 void ph_replicas_take_back(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
 {
-    set_own(entry, child);
+    ph_entry_edit_more(entry)->has_replica = true;
     ph_super_demote(hub, child);
     report(hub, entry);
 }
