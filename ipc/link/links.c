@@ -72,7 +72,8 @@ static void mesh_open(void *context, uint32_t channel, const char *endpoint, con
 static void mesh_close(void *context, uint32_t channel)
 {
     struct ph_links *links = context;
-    links->transport->close(links->carrier, channel);
+    if (links->carrier)
+        links->transport->close(links->carrier, channel);
 }
 
 static void mesh_doubt(void *context, uint32_t channel)
@@ -497,13 +498,15 @@ static void free_links(struct ph_links *links)
     while (take_commands(links) >= 0) {
         /* Commands of a start that has failed. */
     }
-    ph_mesh_destroy(links->mesh);
-    ph_keys_share_fini(&links->share);
     ph_discovery_destroy(links->discovery);
+    /* Before the mesh, which would close its channels with their last frames unsent. */
     if (links->carrier) {
         hold_port(links, false);
         links->transport->stop(links->carrier);
+        links->carrier = NULL;
     }
+    ph_mesh_destroy(links->mesh);
+    ph_keys_share_fini(&links->share);
     pthread_cond_destroy(&links->parted);
     pthread_mutex_destroy(&links->serving);
     pthread_mutex_destroy(&links->lock);
