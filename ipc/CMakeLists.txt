@@ -127,6 +127,7 @@ add_library(ph_ipc STATIC
   link/keys.c
   link/keys_files.c
   link/keys_share.c
+  link/link_abort.c
   link/link_channels.c
   link/link_curve.c
   link/link_guard.c

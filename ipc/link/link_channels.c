@@ -8,6 +8,7 @@
 #include "engine/base/base.h"
 #include "engine/base/waiter.h"
 #include "engine/spec/endpoint.h"
+#include "ipc/link/link_abort.h"
 #include "ipc/link/link_probe.h"
 #include "ipc/link/link_socket.h"
 #include "ipc/link/transport.h"
@@ -28,6 +29,7 @@ struct ph_channel {
     struct ph_endpoint address;  /* length 0: not known yet */
     struct ph_named_host *named; /* NULL: the endpoint has a numeric address */
     void *dealer, *monitor;
+    struct ph_link_hold hold;   /* on the connection of the dealer */
     bool fresh;                 /* its monitor was not read yet, and signals nothing before that */
     uint64_t retry_ms;          /* when libzmq tries to connect again; 0: it does not pause */
     char name[PH_NAME_MAX + 1]; /* of the node that is probably there; "": unknown */
@@ -41,6 +43,7 @@ struct ph_channel {
 
 static void hang_up(struct ph_channels *channels, struct ph_channel *channel, int linger_ms)
 {
+    ph_link_abort(&channel->hold);
     if (channel->monitor) {
         ph_socket_unwatch(channels->epoll_fd, channel->monitor);
         zmq_socket_monitor(channel->dealer, NULL, 0);
@@ -129,7 +132,7 @@ static void connect_channel(struct ph_channels *channels, struct ph_channel *cha
     ph_socket_set(channel->dealer, ZMQ_CONNECT_TIMEOUT,
                   channel->named ? ph_named_host_connect_ms(channel->named) : PH_CONNECT_MS);
     ph_socket_set(channel->dealer, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
-    int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED |
+    int events = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED |
                  ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | HANDSHAKE_FAILURES;
     channel->monitor = ph_socket_monitor(channels->context, channel->dealer, name, events);
     if (channel->monitor)
@@ -380,6 +383,36 @@ static const char *refusal_text(const struct ph_channels *channels, unsigned eve
     return channels->curve->keys ? no_key_fits : has_keys;
 }
 
+/* What the monitor of a channel has reported since it was last read. */
+struct news {
+    unsigned last;    /* event; 0: there was none */
+    unsigned failure; /* the last one of a handshake */
+    bool lost, attempt_failed;
+};
+
+static struct news read_monitor(struct ph_channel *channel)
+{
+    struct news news = {0};
+    int value;
+    for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value));) {
+        if (event == ZMQ_EVENT_CONNECTED) {
+            ph_link_hold(&channel->hold, value, &channel->address);
+            continue;
+        }
+        if (event == ZMQ_EVENT_DISCONNECTED) {
+            ph_link_abort(&channel->hold);
+            news.lost = true;
+        }
+        if (event & HANDSHAKE_FAILURES)
+            news.failure = event;
+        if (event & (ZMQ_EVENT_CLOSED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED))
+            news.attempt_failed = event == ZMQ_EVENT_CLOSED;
+        channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
+        news.last = event;
+    }
+    return news;
+}
+
 void ph_channels_take_events(struct ph_channels *channels, struct ph_mesh *mesh, uint32_t number)
 {
     struct ph_channel *channel = find_channel(channels, number);
@@ -390,33 +423,23 @@ void ph_channels_take_events(struct ph_channels *channels, struct ph_mesh *mesh,
     }
     if (!channel || !channel->monitor)
         return;
-    unsigned last = 0, failure = 0;
-    bool lost = false, attempt_failed = false;
-    int value;
-    for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value)); last = event) {
-        lost |= event == ZMQ_EVENT_DISCONNECTED;
-        if (event & HANDSHAKE_FAILURES)
-            failure = event;
-        if (event & (ZMQ_EVENT_CLOSED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED))
-            attempt_failed = event == ZMQ_EVENT_CLOSED;
-        channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
-    }
-    if (!last)
+    struct news news = read_monitor(channel);
+    if (!news.last)
         return;
-    if (failure == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && channels->curve->keys) {
+    if (news.failure == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && channels->curve->keys) {
         try_next_key(channels, mesh, channel);
         return;
     }
-    if (failure && failure != ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
+    if (news.failure && news.failure != ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
         /* libzmq never connects a socket again that was refused. */
-        try_later(channels, mesh, channel, refusal_text(channels, failure));
+        try_later(channels, mesh, channel, refusal_text(channels, news.failure));
         return;
     }
-    if (failure)
+    if (news.failure)
         ph_mesh_explain(mesh, number, has_keys, false);
     ph_socket_refresh(channel->dealer);
-    if (last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
-        note_unconnected(channels, mesh, channel, lost, attempt_failed);
+    if (news.last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+        note_unconnected(channels, mesh, channel, news.lost, news.attempt_failed);
         return;
     }
     bool expected = !channel->name[0] || key_turn(channel) == 0;
@@ -449,6 +472,7 @@ int ph_channels_look(struct ph_channels *channels, struct ph_mesh *mesh)
 void ph_channels_fini(struct ph_channels *channels)
 {
     for (size_t i = 0; i < channels->count; i++) {
+        ph_link_release(&channels->list[i].hold);
         hang_up(channels, &channels->list[i], STOP_LINGER_MS);
         ph_probe_stop(&channels->list[i].probe);
         ph_free(channels->list[i].named);

@@ -155,6 +155,8 @@ void ph_link_guard_brought(struct ph_link_guard *guard, int fd)
 
 static int copy_of(const struct ph_link_guard *guard, int fd)
 {
+    if (!is_ours(guard, fd)) /* closing the copy of a file would end the locks on it */
+        return -1;
     int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (copy < 0 || (ph_fds_fit(copy, PH_FDS_LINKS) && is_ours(guard, copy)))
         return copy;

@@ -37,7 +37,7 @@ void ph_probe_stop(struct ph_probe *probe)
 }
 
 /* A close may be late, if a packet is lost. One that comes long after a refusal is that of a node
- * that has outlived it, and gives up its session. */
+ * that has outlived it: a proxy, or an older version, closes what the node gives up. */
 void ph_probe_peer_closed(struct ph_probe *probe, uint64_t now_ms)
 {
     if (probe->refused_ms && now_ms - probe->refused_ms > PH_PROBE_MS)

@@ -7,7 +7,8 @@
  *
  * A refusal alone does not prove that a peer has ended: a firewall, a proxy or the next holder of
  * the address refuses, too. But they reset the connection on which the peer sends, or leave it
- * open, whereas the end of its process closes it. So the peer *may run* until that close.
+ * open. So does the peer itself (link_abort.h): only the end of its process closes it. The peer
+ * *may run* until that close.
  */
 #ifndef PH_IPC_LINK_LINK_PROBE_H
 #define PH_IPC_LINK_LINK_PROBE_H

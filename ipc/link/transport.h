@@ -38,6 +38,7 @@ struct ph_transport {
     int (*check)(const char *endpoint, bool keyed, struct ph_error *);
     /* `name`: see ph_mesh_port. */
     void (*open)(void *transport, uint32_t channel, const char *endpoint, const char *name);
+    /* Drops what has not left yet. The peer must not take this for the end of the node. */
     void (*close)(void *transport, uint32_t channel);
     void (*doubt)(void *transport, uint32_t channel);   /* see ph_mesh_port; may be NULL */
     bool (*may_run)(void *transport, uint32_t channel); /* the same */

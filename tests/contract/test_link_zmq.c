@@ -21,6 +21,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/fds.h"
+#include "engine/base/waiter.h"
 #include "engine/node/node.h"
 #include "engine/spec/endpoint.h"
 #include "tests/contract/link_nodes.h"
@@ -297,15 +298,23 @@ static void a_peer_is_called_when_there_are_descriptors_again(void **state)
 
 /* While this is set, libzmq pauses for an hour between two attempts to connect. */
 static atomic_bool long_pauses;
+/* While this is set, it sends its first ping after a second, and hardly waits for the answer. */
+static atomic_bool early_pings;
 
 int real_setsockopt(void *, int, const void *, size_t) __asm__("__real_zmq_setsockopt");
 int wrap_setsockopt(void *, int, const void *, size_t) __asm__("__wrap_zmq_setsockopt");
 
 int wrap_setsockopt(void *socket, int option, const void *value, size_t size)
 {
-    static const int hour_ms = 3600 * 1000;
+    static const int hour_ms = 3600 * 1000, ping_ms = 1000, pong_ms = 10;
     bool pause = option == ZMQ_RECONNECT_IVL || option == ZMQ_RECONNECT_IVL_MAX;
-    return real_setsockopt(socket, option, pause && long_pauses ? &hour_ms : value, size);
+    if (pause && long_pauses)
+        value = &hour_ms;
+    if (option == ZMQ_HEARTBEAT_IVL && early_pings)
+        value = &ping_ms;
+    if (option == ZMQ_HEARTBEAT_TIMEOUT && early_pings)
+        value = &pong_ms;
+    return real_setsockopt(socket, option, value, size);
 }
 
 static bool note_error(void *found, const char *endpoint, const char *text)
@@ -347,6 +356,93 @@ static void a_node_that_returns_is_answered_at_once(void **state)
     end_starter(&starter);
 }
 
+/* ---- How a connection ends: peers take a close for the end of the node ------------------------
+ */
+
+enum { CLOSED = 0, HELLO_BYTES = 512 };
+
+/* Starts a node, and has it call a socket that completes the handshake of ZMTP 3.1 and then only
+ * reads. Returns that end of the connection. */
+static int be_called(struct starter *starter)
+{
+    static const char greeting[64] = "\xff\0\0\0\0\0\0\0\0\x7f\3\1NULL";
+    static const char ready[] = "\4\x1c\5READY\x0bSocket-Type\0\0\0\6ROUTER";
+    const struct timeval patience = {.tv_sec = 20};
+    struct ph_endpoint own = {.length = sizeof own.address};
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    int listener = make_socket(NULL);
+    assert_int_equal(setsockopt(listener, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&own.address, &own.length), 0);
+    ph_endpoint_format(&own, endpoint);
+    create_node(starter, "n1");
+    start_links(starter);
+    assert_int_equal(starter->rc, 0);
+    assert_int_equal(ph_links_join(starter->links, endpoint, NULL), 0);
+    int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    close(listener);
+    char theirs[sizeof greeting + 1]; /* libzmq sends its READY only if it has not read ours */
+    assert_int_equal(send(fd, greeting, sizeof greeting, 0), sizeof greeting);
+    assert_int_equal(recv(fd, theirs, sizeof theirs, MSG_WAITALL), sizeof theirs);
+    assert_int_equal(send(fd, ready, sizeof ready - 1, 0), sizeof ready - 1);
+    return fd;
+}
+
+/* The node has waited between them, and so has read the news of its connection. */
+static void await_two_hellos(int fd)
+{
+    char bytes[2 * HELLO_BYTES];
+    assert_int_equal(recv(fd, bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+}
+
+/* Reads the connection to its end, and closes it. Returns CLOSED, or an errno. */
+static int await_end(int fd)
+{
+    char bytes[HELLO_BYTES];
+    uint64_t until_ms = ph_now_ms() + 20000;
+    ssize_t got;
+    while ((got = recv(fd, bytes, sizeof bytes, 0)) > 0)
+        assert_true(ph_now_ms() < until_ms);
+    int end = got < 0 ? errno : CLOSED;
+    close(fd);
+    return end;
+}
+
+/* The answer may only be late, and a firewall may refuse the probe of the peer afterwards. */
+static void a_ping_without_an_answer_ends_in_a_reset(void **state)
+{
+    struct starter starter;
+    (void)state;
+    early_pings = true;
+    int end = await_end(be_called(&starter));
+    early_pings = false;
+    end_starter(&starter);
+    assert_int_equal(end, ECONNRESET);
+}
+
+/* A node that leaves drops its channels, as one does that ends a session. */
+static void a_channel_that_is_dropped_ends_in_a_reset(void **state)
+{
+    struct starter starter;
+    (void)state;
+    int fd = be_called(&starter);
+    await_two_hellos(fd);
+    ph_links_leave(starter.links);
+    int end = await_end(fd);
+    end_starter(&starter);
+    assert_int_equal(end, ECONNRESET);
+}
+
+/* A reset would discard the last frames. */
+static void a_node_that_ends_closes_its_connection(void **state)
+{
+    struct starter starter;
+    (void)state;
+    int fd = be_called(&starter);
+    await_two_hellos(fd);
+    end_starter(&starter);
+    assert_int_equal(await_end(fd), CLOSED);
+}
+
 int main(void)
 {
     static const struct link_net ops = {
@@ -368,6 +464,9 @@ int main(void)
         cmocka_unit_test(callers_without_a_descriptor_are_turned_away),
         cmocka_unit_test(a_peer_is_called_when_there_are_descriptors_again),
         cmocka_unit_test(a_node_that_returns_is_answered_at_once),
+        cmocka_unit_test(a_ping_without_an_answer_ends_in_a_reset),
+        cmocka_unit_test(a_channel_that_is_dropped_ends_in_a_reset),
+        cmocka_unit_test(a_node_that_ends_closes_its_connection),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return link_contract_run(&ops) + failed;
