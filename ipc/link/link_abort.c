@@ -38,7 +38,7 @@ void ph_link_hold(struct ph_link_hold *hold, int fd, const struct ph_endpoint *p
         ph_link_release(hold);
     else if (!ph_fds_fit(hold->copy, PH_FDS_LINKS))
         ph_link_abort(hold);
-    else /* it may have been aborted in place of an earlier one with its number */
+    else /* late news of an earlier connection with this number may have set it to reset */
         set_resets(hold->copy, false);
 }
 

@@ -18,7 +18,7 @@ struct ph_link_hold {
     int copy;
 };
 
-/* libzmq has connected `fd` to that address. It may have closed it since, so a descriptor that is
+/* libzmq has connected `fd` to `peer`. It may have closed it since, so a descriptor that is
  * something else now is left alone. If none is left for the copy, every end of the connection is a
  * reset, and peers notice the end of the node only after `dead-after`. */
 void ph_link_hold(struct ph_link_hold *, int fd, const struct ph_endpoint *peer);

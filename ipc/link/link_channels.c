@@ -41,9 +41,38 @@ struct ph_channel {
     bool unanswered; /* an attempt has failed, and the probe has yet to say why */
 };
 
-static void hang_up(struct ph_channels *channels, struct ph_channel *channel, int linger_ms)
+/* What the monitor of a channel has reported since it was last read. */
+struct news {
+    unsigned last;    /* event; 0: there was none */
+    unsigned failure; /* the last one of a handshake */
+    bool lost, attempt_failed;
+};
+
+static struct news read_monitor(struct ph_channel *channel)
 {
-    ph_link_abort(&channel->hold);
+    struct news news = {0};
+    int value;
+    for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value));) {
+        if (event == ZMQ_EVENT_CONNECTED) {
+            ph_link_hold(&channel->hold, value, &channel->address);
+            continue;
+        }
+        if (event == ZMQ_EVENT_DISCONNECTED) {
+            ph_link_abort(&channel->hold);
+            news.lost = true;
+        }
+        if (event & HANDSHAKE_FAILURES)
+            news.failure = event;
+        if (event & (ZMQ_EVENT_CLOSED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED))
+            news.attempt_failed = event == ZMQ_EVENT_CLOSED;
+        channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
+        news.last = event;
+    }
+    return news;
+}
+
+static void close_sockets(struct ph_channels *channels, struct ph_channel *channel, int linger_ms)
+{
     if (channel->monitor) {
         ph_socket_unwatch(channels->epoll_fd, channel->monitor);
         zmq_socket_monitor(channel->dealer, NULL, 0);
@@ -55,6 +84,15 @@ static void hang_up(struct ph_channels *channels, struct ph_channel *channel, in
     }
     channel->dealer = channel->monitor = NULL;
     channel->retry_ms = 0;
+}
+
+/* Frames may have gone over a connection of which the monitor has yet to tell. */
+static void hang_up(struct ph_channels *channels, struct ph_channel *channel)
+{
+    if (channel->monitor)
+        read_monitor(channel);
+    ph_link_abort(&channel->hold);
+    close_sockets(channels, channel, 0);
 }
 
 /* Index of the channel, or of the place where it would be. */
@@ -141,7 +179,7 @@ static void connect_channel(struct ph_channels *channels, struct ph_channel *cha
         ph_curve_connect(channels->curve, channel->dealer, channel->name, key_turn(channel));
     channel->lacks_key = !has_key && !channel->keys_tried;
     if (!has_key || !channel->monitor || zmq_connect(channel->dealer, endpoint) != 0) {
-        hang_up(channels, channel, 0);
+        hang_up(channels, channel);
         channel->keys_tried = 0; /* the list may have become shorter */
     }
     if (channel->dealer || channel->lacks_key)
@@ -174,7 +212,7 @@ void ph_channels_close(struct ph_channels *channels, uint32_t number)
     struct ph_channel *channel = find_channel(channels, number);
     if (!channel)
         return;
-    hang_up(channels, channel, 0);
+    hang_up(channels, channel);
     ph_probe_stop(&channel->probe);
     ph_free(channel->named);
     size_t after = channels->count - (size_t)(channel - channels->list) - 1;
@@ -218,7 +256,7 @@ void ph_channels_peer_closed(struct ph_channels *channels, uint32_t number)
 static void end_long_pause(struct ph_channels *channels, struct ph_channel *channel)
 {
     if (channel->retry_ms && channel->retry_ms > ph_now_ms() + 2 * RECONNECT_MS)
-        hang_up(channels, channel, 0);
+        hang_up(channels, channel);
 }
 
 void ph_channels_transmit(struct ph_channels *channels, uint32_t number, const void *bytes,
@@ -292,7 +330,7 @@ static const char no_key[] =
 static void try_later(struct ph_channels *channels, struct ph_mesh *mesh,
                       struct ph_channel *channel, const char *why)
 {
-    hang_up(channels, channel, 0);
+    hang_up(channels, channel);
     channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
     channel->keys_version = keys_version(channels);
     /* A node does not try its own key. */
@@ -309,7 +347,7 @@ static void try_next_key(struct ph_channels *channels, struct ph_mesh *mesh,
                          struct ph_channel *channel)
 {
     struct ph_key next;
-    hang_up(channels, channel, 0);
+    hang_up(channels, channel);
     channel->keys_tried++;
     if (!ph_keys_candidate(channels->curve->keys, channel->name, key_turn(channel), &next)) {
         channel->keys_tried = 0;
@@ -335,7 +373,7 @@ static void note_unconnected(struct ph_channels *channels, struct ph_mesh *mesh,
         channel->unanswered |= attempt_failed;
         return;
     }
-    hang_up(channels, channel, 0);
+    hang_up(channels, channel);
     channel->address = ph_named_host_next(channel->named);
     if (!channel->address.length)
         ph_mesh_explain(mesh, channel->number, "no address of that host answers", true);
@@ -357,7 +395,7 @@ static void take_addresses(void *arg, uint32_t number, const struct ph_addresses
     if (!addresses->count)
         ph_mesh_explain(answering->mesh, number, addresses->why, false);
     if (!ph_named_host_learn(channel->named, addresses, &channel->address)) {
-        hang_up(channels, channel, 0);
+        hang_up(channels, channel);
         channel->address = ph_named_host_next(channel->named);
         if (channel->address.length)
             connect_channel(channels, channel);
@@ -381,36 +419,6 @@ static const char *refusal_text(const struct ph_channels *channels, unsigned eve
     if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
         return "the node there does not allow the key of this one";
     return channels->curve->keys ? no_key_fits : has_keys;
-}
-
-/* What the monitor of a channel has reported since it was last read. */
-struct news {
-    unsigned last;    /* event; 0: there was none */
-    unsigned failure; /* the last one of a handshake */
-    bool lost, attempt_failed;
-};
-
-static struct news read_monitor(struct ph_channel *channel)
-{
-    struct news news = {0};
-    int value;
-    for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value));) {
-        if (event == ZMQ_EVENT_CONNECTED) {
-            ph_link_hold(&channel->hold, value, &channel->address);
-            continue;
-        }
-        if (event == ZMQ_EVENT_DISCONNECTED) {
-            ph_link_abort(&channel->hold);
-            news.lost = true;
-        }
-        if (event & HANDSHAKE_FAILURES)
-            news.failure = event;
-        if (event & (ZMQ_EVENT_CLOSED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED))
-            news.attempt_failed = event == ZMQ_EVENT_CLOSED;
-        channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
-        news.last = event;
-    }
-    return news;
 }
 
 void ph_channels_take_events(struct ph_channels *channels, struct ph_mesh *mesh, uint32_t number)
@@ -473,7 +481,7 @@ void ph_channels_fini(struct ph_channels *channels)
 {
     for (size_t i = 0; i < channels->count; i++) {
         ph_link_release(&channels->list[i].hold);
-        hang_up(channels, &channels->list[i], STOP_LINGER_MS);
+        close_sockets(channels, &channels->list[i], STOP_LINGER_MS);
         ph_probe_stop(&channels->list[i].probe);
         ph_free(channels->list[i].named);
     }

@@ -7,8 +7,8 @@
  *
  * A refusal alone does not prove that a peer has ended: a firewall, a proxy or the next holder of
  * the address refuses, too. But they reset the connection on which the peer sends, or leave it
- * open. So does the peer itself (link_abort.h): only the end of its process closes it. The peer
- * *may run* until that close.
+ * open, and the peer itself closes it only when it ends (link_abort.h). So the peer *may run* until
+ * that close. A proxy on the way from the peer can forge it.
  */
 #ifndef PH_IPC_LINK_LINK_PROBE_H
 #define PH_IPC_LINK_LINK_PROBE_H

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -24,6 +25,7 @@
 #include "engine/base/waiter.h"
 #include "engine/node/node.h"
 #include "engine/spec/endpoint.h"
+#include "ipc/link/link_channels.h"
 #include "tests/contract/link_nodes.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/proxy.h"
@@ -356,49 +358,55 @@ static void a_node_that_returns_is_answered_at_once(void **state)
     end_starter(&starter);
 }
 
-/* ---- How a connection ends: peers take a close for the end of the node ------------------------
- */
+/* ---- How a connection ends ------------------------------------------------------------------- */
 
-enum { CLOSED = 0, HELLO_BYTES = 512 };
+enum { CLOSED = 0, PATIENCE_MS = 20000 };
 
-/* Starts a node, and has it call a socket that completes the handshake of ZMTP 3.1 and then only
- * reads. Returns that end of the connection. */
-static int be_called(struct starter *starter)
+/* A socket that listens. It and its connections do not wait for ever. */
+static int listen_at(char endpoint[PH_ENDPOINT_MAX + 1])
 {
-    static const char greeting[64] = "\xff\0\0\0\0\0\0\0\0\x7f\3\1NULL";
-    static const char ready[] = "\4\x1c\5READY\x0bSocket-Type\0\0\0\6ROUTER";
-    const struct timeval patience = {.tv_sec = 20};
+    const struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
     struct ph_endpoint own = {.length = sizeof own.address};
-    char endpoint[PH_ENDPOINT_MAX + 1];
     int listener = make_socket(NULL);
     assert_int_equal(setsockopt(listener, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
     assert_int_equal(getsockname(listener, (struct sockaddr *)&own.address, &own.length), 0);
     ph_endpoint_format(&own, endpoint);
-    create_node(starter, "n1");
-    start_links(starter);
-    assert_int_equal(starter->rc, 0);
-    assert_int_equal(ph_links_join(starter->links, endpoint, NULL), 0);
+    return listener;
+}
+
+/* Accepts one connection, stops listening, and makes the handshake of ZMTP 3.1 as a ROUTER. */
+static int greet_caller(int listener)
+{
+    static const char greeting[64] = "\xff\0\0\0\0\0\0\0\0\x7f\3\1NULL";
+    static const char ready[] = "\4\x1c\5READY\x0bSocket-Type\0\0\0\6ROUTER";
+    unsigned char theirs[256];
     int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
     close(listener);
-    char theirs[sizeof greeting + 1]; /* libzmq sends its READY only if it has not read ours */
     assert_int_equal(send(fd, greeting, sizeof greeting, 0), sizeof greeting);
-    assert_int_equal(recv(fd, theirs, sizeof theirs, MSG_WAITALL), sizeof theirs);
+    assert_int_equal(recv(fd, theirs, sizeof greeting + 2, MSG_WAITALL), sizeof greeting + 2);
+    size_t length = theirs[sizeof greeting + 1]; /* of its READY */
+    assert_int_equal(recv(fd, theirs, length, MSG_WAITALL), length);
     assert_int_equal(send(fd, ready, sizeof ready - 1, 0), sizeof ready - 1);
     return fd;
 }
 
-/* The node has waited between them, and so has read the news of its connection. */
-static void await_two_hellos(int fd)
+/* Starts a node, and has it call the test. Returns that end of the connection. */
+static int be_called(struct starter *starter)
 {
-    char bytes[2 * HELLO_BYTES];
-    assert_int_equal(recv(fd, bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    int listener = listen_at(endpoint);
+    create_node(starter, "n1");
+    start_links(starter);
+    assert_int_equal(starter->rc, 0);
+    assert_int_equal(ph_links_join(starter->links, endpoint, NULL), 0);
+    return greet_caller(listener);
 }
 
 /* Reads the connection to its end, and closes it. Returns CLOSED, or an errno. */
 static int await_end(int fd)
 {
-    char bytes[HELLO_BYTES];
-    uint64_t until_ms = ph_now_ms() + 20000;
+    char bytes[512];
+    uint64_t until_ms = ph_now_ms() + PATIENCE_MS;
     ssize_t got;
     while ((got = recv(fd, bytes, sizeof bytes, 0)) > 0)
         assert_true(ph_now_ms() < until_ms);
@@ -407,28 +415,49 @@ static int await_end(int fd)
     return end;
 }
 
-/* The answer may only be late, and a firewall may refuse the probe of the peer afterwards. */
+/* Peers take a close for the end of the node, but the answer may only be late. */
 static void a_ping_without_an_answer_ends_in_a_reset(void **state)
 {
     struct starter starter;
     (void)state;
     early_pings = true;
-    int end = await_end(be_called(&starter));
+    int fd = be_called(&starter);
     early_pings = false;
+    int end = await_end(fd);
     end_starter(&starter);
     assert_int_equal(end, ECONNRESET);
 }
 
-/* A node that leaves drops its channels, as one does that ends a session. */
+struct lone_channel {
+    struct ph_channels channels;
+    int peer;
+};
+
+static bool frame_arrives(void *arg)
+{
+    struct lone_channel *lone = arg;
+    char byte;
+    ph_channels_transmit(&lone->channels, 1, "frame", 5);
+    return recv(lone->peer, &byte, 1, MSG_DONTWAIT) == 1;
+}
+
+/* As at the end of a session, and even before the node has read the news of the connection. */
 static void a_channel_that_is_dropped_ends_in_a_reset(void **state)
 {
-    struct starter starter;
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    struct ph_curve curve = {0};
+    struct lone_channel lone = {
+        .channels = {.context = zmq_ctx_new(), .curve = &curve, .epoll_fd = epoll_create1(0)}};
     (void)state;
-    int fd = be_called(&starter);
-    await_two_hellos(fd);
-    ph_links_leave(starter.links);
-    int end = await_end(fd);
-    end_starter(&starter);
+    int listener = listen_at(endpoint);
+    ph_channels_open(&lone.channels, 1, endpoint, "");
+    lone.peer = greet_caller(listener);
+    assert_true(eventually(frame_arrives, &lone, PATIENCE_MS));
+    ph_channels_close(&lone.channels, 1);
+    int end = await_end(lone.peer);
+    ph_channels_fini(&lone.channels);
+    zmq_ctx_term(lone.channels.context);
+    close(lone.channels.epoll_fd);
     assert_int_equal(end, ECONNRESET);
 }
 
@@ -436,9 +465,10 @@ static void a_channel_that_is_dropped_ends_in_a_reset(void **state)
 static void a_node_that_ends_closes_its_connection(void **state)
 {
     struct starter starter;
+    char byte;
     (void)state;
     int fd = be_called(&starter);
-    await_two_hellos(fd);
+    assert_int_equal(recv(fd, &byte, 1, 0), 1);
     end_starter(&starter);
     assert_int_equal(await_end(fd), CLOSED);
 }

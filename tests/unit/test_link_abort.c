@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/base.h"
 #include "engine/base/fds.h"
 
 enum { PATIENCE_MS = 60000, CLOSED = 0 };
@@ -89,20 +90,39 @@ static void another_connection_is_left_alone(void **state)
     assert_int_equal(await_end(line), CLOSED);
 }
 
-/* A late failover is better than a child that runs twice. */
-static void connection_without_a_copy_is_reset(void **state)
+/* Holds the connection while the process may open only so many more descriptors, and closes it. */
+static void hold_with_room_for(struct line *line, int count)
 {
-    struct line *line = *state;
     struct rlimit before, tight;
     int next = ph_fds_spare();
     close(next);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     tight = before;
-    tight.rlim_cur = (rlim_t)next;
+    tight.rlim_cur = (rlim_t)next + (rlim_t)count;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &tight), 0);
     ph_link_hold(&line->hold, line->caller, &line->peer);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     close(line->caller);
+}
+
+/* A late failover is better than a child that runs twice. */
+static void connection_without_a_copy_is_reset(void **state)
+{
+    hold_with_room_for(*state, 0);
+    assert_int_equal(await_end(*state), ECONNRESET);
+}
+
+/* The last descriptors are those of the journal and the keeper. */
+static void last_descriptor_is_not_taken(void **state)
+{
+    struct line *line = *state;
+    int others[16]; /* so that a sixteenth of the limit is one */
+    for (size_t i = 0; i < PH_COUNT_OF(others); i++)
+        others[i] = ph_fds_spare();
+    hold_with_room_for(line, 1);
+    for (size_t i = 0; i < PH_COUNT_OF(others); i++)
+        close(others[i]);
+    assert_false(line->hold.held);
     assert_int_equal(await_end(line), ECONNRESET);
 }
 
@@ -113,6 +133,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(connection_that_is_held_again_is_closed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(another_connection_is_left_alone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(connection_without_a_copy_is_reset, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(last_descriptor_is_not_taken, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
