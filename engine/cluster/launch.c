@@ -297,8 +297,8 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
      * that former members run nothing any more. To start a new one, all members must also agree on
      * the owners. */
     bool alone = ph_entry_child(entry) ? cluster->released : cluster->agreed;
-    if (!alone && !hub->fenced && !has && is_ours(hub, entry))
-        ph_quorum_report_behind(hub, entry);
+    if (!alone && !hub->fenced && is_ours(hub, entry))
+        ph_quorum_report_behind(hub, entry, has);
     if (!alone || hub->fenced)
         return true; /* the change of `released`, `agreed` or the fence causes a scan */
     if (ph_titles_forbid(hub, entry))

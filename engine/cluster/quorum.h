@@ -116,8 +116,8 @@ void ph_quorum_learn(struct ph_hub *, bool anew);
  * may have children also waits a while for fenced nodes that would have no quorum even with it. */
 bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep, bool shared);
 /* A start of this side has to wait. One event says so if a larger hub has not accepted this
- * node for dead-after. */
-void ph_quorum_report_behind(struct ph_hub *, const struct ph_entry *);
+ * node for dead-after, as soon as no node is known to have the child. */
+void ph_quorum_report_behind(struct ph_hub *, const struct ph_entry *, bool runs_outside);
 /* No node outside of the view has a lease: if all members know the size, it is settled, and true
  * is returned. */
 bool ph_quorum_settle(struct ph_hub *);

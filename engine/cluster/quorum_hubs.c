@@ -175,14 +175,16 @@ bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep, bool shared)
 }
 
 /* Most joins take a few round trips, which is not worth an event. */
-void ph_quorum_report_behind(struct ph_hub *hub, const struct ph_entry *entry)
+void ph_quorum_report_behind(struct ph_hub *hub, const struct ph_entry *entry, bool runs_outside)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_quorum_change *quorum = &cluster->quorum;
     if (!quorum->behind || quorum->behind_ms == PH_NEVER)
         return;
-    if (hub->now_ms < quorum->behind_ms + cluster->dead_after_ms) {
-        ph_due_touch_at(hub, entry, quorum->behind_ms + cluster->dead_after_ms);
+    /* The node that has the child may fall silent, which causes no look. */
+    uint64_t due_ms = (runs_outside ? hub->now_ms : quorum->behind_ms) + cluster->dead_after_ms;
+    if (hub->now_ms < due_ms) {
+        ph_due_touch_at(hub, entry, due_ms);
         return;
     }
     quorum->behind_ms = PH_NEVER;

@@ -65,6 +65,30 @@ static void node_that_is_kept_out_leaves_a_replacement_to_the_hub(void **state)
     fc_destroy(c);
 }
 
+/* Nothing has to be said while the child is known to run. No event marks the end of that. */
+static void node_that_is_kept_out_says_so_when_it_loses_sight_of_the_child(void **state)
+{
+    (void)state;
+    enum { THIRD = 2 };
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "partition=majority");
+    char id[16];
+    fc_start_one(c, id);
+    for (unsigned node = 0; node < THIRD; node++)
+        fake_lock(fc_hub(c, node), "hold", PH_PRIORITY_LOCKED, LOCK_MS);
+    fc_begin(c, THIRD, c->options);
+    fc_start(c, THIRD, "own");
+    fc_link_all(c);
+    fc_run(c, 1000);
+    (void)fake_start_with(fc_hub(c, THIRD), id, "args=new", replace);
+    fc_run(c, 4000);
+    assert_int_equal(fake_count_records(fc_hub(c, THIRD), "children_withheld"), 0);
+    fc_cut(c, MEMBER, THIRD);
+    fc_run(c, 10000);
+    assert_int_equal(fake_count_records(fc_hub(c, THIRD), "children_withheld"), 1);
+    fc_destroy(c);
+}
+
 /* ---- Moves ----------------------------------------------------------------------------------- */
 
 /* Returns at the hello of the new generation. The view keeps the former one for a round trip. */
@@ -132,6 +156,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(start_leaves_a_child_that_is_known_only_by_its_row),
         cmocka_unit_test(node_that_is_kept_out_leaves_a_replacement_to_the_hub),
+        cmocka_unit_test(node_that_is_kept_out_says_so_when_it_loses_sight_of_the_child),
         cmocka_unit_test(no_move_begins_to_a_generation_outside_of_the_view),
         cmocka_unit_test(state_is_not_sent_to_a_target_that_has_restarted_amid_the_save),
     };

@@ -59,7 +59,7 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "78401994 --world quiet,leaves,placed,uneven,breaks" \
     "33219942 --world quiet,lines,operators,slices,breaks" \
     "8984582 --world jobs,options,leaves,replicas,strategies" \
-    "29678191 --world quiet,leaves,needs,looks,breaks"; do
+    "29678191 --world quiet,leaves,needs,looks,breaks" "634963 --world grows,balancer,looks,times"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
