@@ -44,6 +44,8 @@ static void prefetch_replicas(const struct ph_entry *entry)
     ph_prefetch_bytes(ph_entry_first_replica_rcu(entry), sizeof(struct ph_replica));
     if (ph_entry_own_replica(entry))
         ph_child_prefetch(ph_entry_own_replica(entry));
+    if (ph_entry_has_rare(entry)) /* as with `replica.stream` */
+        ph_prefetch_bytes(ph_entry_rare(entry), sizeof(struct ph_rare));
 }
 
 static void prefetch_changes(const struct ph_entry *entry)
