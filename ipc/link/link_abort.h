@@ -1,5 +1,5 @@
 /*
- * Makes a connection that a living node gives up end by a reset.
+ * Resets the connections that a living node gives up.
  *
  * Peers take the close of the connection on which a node sends for the end of its process
  * (link_probe.h). But libzmq also closes one whose ping got no answer. So the node holds a copy of

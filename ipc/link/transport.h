@@ -49,8 +49,7 @@ struct ph_transport {
     void (*wait)(void *transport, struct ph_mesh *, int extra_fd, int timeout_ms);
     /* The listening socket, for prochub-keeper, which holds a copy; -1 or NULL: there is none. */
     int (*listener)(const void *transport);
-    /* Closes the open channels. Frames that were sent shortly before still get some time to leave.
-     */
+    /* Closes the open channels. Their last frames still get some time to leave. */
     void (*stop)(void *transport);
 };
 
