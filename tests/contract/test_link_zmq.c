@@ -302,6 +302,8 @@ static void a_peer_is_called_when_there_are_descriptors_again(void **state)
 static atomic_bool long_pauses;
 /* While this is set, it sends its first ping after a second, and hardly waits for the answer. */
 static atomic_bool early_pings;
+/* While this is set, a socket that is closed waits an hour for its frames, if it waits at all. */
+static atomic_bool long_linger;
 
 int real_setsockopt(void *, int, const void *, size_t) __asm__("__real_zmq_setsockopt");
 int wrap_setsockopt(void *, int, const void *, size_t) __asm__("__wrap_zmq_setsockopt");
@@ -316,6 +318,8 @@ int wrap_setsockopt(void *socket, int option, const void *value, size_t size)
         value = &ping_ms;
     if (option == ZMQ_HEARTBEAT_TIMEOUT && early_pings)
         value = &pong_ms;
+    if (option == ZMQ_LINGER && long_linger && *(const int *)value > 0)
+        value = &hour_ms;
     return real_setsockopt(socket, option, value, size);
 }
 
@@ -430,6 +434,7 @@ static void a_ping_without_an_answer_ends_in_a_reset(void **state)
 
 struct lone_channel {
     struct ph_channels channels;
+    struct ph_curve curve;
     int peer;
 };
 
@@ -441,24 +446,57 @@ static bool frame_arrives(void *arg)
     return recv(lone->peer, &byte, 1, MSG_DONTWAIT) == 1;
 }
 
+static void connect_lone(struct lone_channel *lone)
+{
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    *lone = (struct lone_channel){.channels = {.context = zmq_ctx_new(),
+                                               .curve = &lone->curve,
+                                               .epoll_fd = epoll_create1(0)}};
+    int listener = listen_at(endpoint);
+    ph_channels_open(&lone->channels, 1, endpoint, "");
+    lone->peer = greet_caller(listener);
+    assert_true(eventually(frame_arrives, lone, PATIENCE_MS));
+}
+
+/* After ph_channels_fini. */
+static void release_lone(struct lone_channel *lone)
+{
+    zmq_ctx_term(lone->channels.context);
+    close(lone->channels.epoll_fd);
+}
+
 /* As at the end of a session, and even before the node has read the news of the connection. */
 static void a_channel_that_is_dropped_ends_in_a_reset(void **state)
 {
-    char endpoint[PH_ENDPOINT_MAX + 1];
-    struct ph_curve curve = {0};
-    struct lone_channel lone = {
-        .channels = {.context = zmq_ctx_new(), .curve = &curve, .epoll_fd = epoll_create1(0)}};
+    struct lone_channel lone;
     (void)state;
-    int listener = listen_at(endpoint);
-    ph_channels_open(&lone.channels, 1, endpoint, "");
-    lone.peer = greet_caller(listener);
-    assert_true(eventually(frame_arrives, &lone, PATIENCE_MS));
+    connect_lone(&lone);
     ph_channels_close(&lone.channels, 1);
     int end = await_end(lone.peer);
     ph_channels_fini(&lone.channels);
-    zmq_ctx_term(lone.channels.context);
-    close(lone.channels.epoll_fd);
+    release_lone(&lone);
     assert_int_equal(end, ECONNRESET);
+}
+
+/* A goodbye may wait behind more frames than the kernel takes. */
+static void frames_that_wait_at_the_end_are_still_sent(void **state)
+{
+    enum { FRAMES = 256, FRAME_BYTES = 64 * 1024 };
+    static char bytes[FRAME_BYTES];
+    struct lone_channel lone;
+    size_t arrived = 0;
+    (void)state;
+    connect_lone(&lone);
+    for (int i = 0; i < FRAMES; i++)
+        ph_channels_transmit(&lone.channels, 1, bytes, sizeof bytes);
+    long_linger = true;
+    ph_channels_fini(&lone.channels);
+    long_linger = false;
+    for (ssize_t got; (got = recv(lone.peer, bytes, sizeof bytes, 0)) > 0;)
+        arrived += (size_t)got;
+    close(lone.peer);
+    release_lone(&lone);
+    assert_true(arrived > (size_t)FRAMES * FRAME_BYTES);
 }
 
 /* A reset would discard the last frames. */
@@ -496,6 +534,7 @@ int main(void)
         cmocka_unit_test(a_node_that_returns_is_answered_at_once),
         cmocka_unit_test(a_ping_without_an_answer_ends_in_a_reset),
         cmocka_unit_test(a_channel_that_is_dropped_ends_in_a_reset),
+        cmocka_unit_test(frames_that_wait_at_the_end_are_still_sent),
         cmocka_unit_test(a_node_that_ends_closes_its_connection),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
