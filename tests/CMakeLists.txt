@@ -52,6 +52,12 @@ function(ph_link_sanitizers_in target)
   endif()
 endfunction()
 
+# Objects, not libraries: no test names the first, and the second has to come before the engine's.
+add_library(ph_test_one_thread OBJECT lib/one_thread.c)
+add_library(ph_test_sim_rcu OBJECT sim/rcu.c)
+target_link_libraries(ph_test_one_thread PRIVATE ph_flags)
+target_link_libraries(ph_test_sim_rcu PRIVATE ph_engine)
+
 # ph_test(KIND NAME [LIBRARIES...]): tests/KIND/test_NAME.c becomes the test KIND/NAME.
 function(ph_test kind name)
   add_executable(test_${kind}_${name} ${kind}/test_${name}.c)
@@ -63,10 +69,10 @@ function(ph_test kind name)
   set_target_properties(test_${kind}_${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   if(kind STREQUAL "cluster") # fake clusters have one thread, which needs no grace periods
-    target_sources(test_${kind}_${name} PRIVATE sim/rcu.c)
+    target_link_libraries(test_${kind}_${name} PRIVATE ph_test_sim_rcu)
   endif()
   if(kind STREQUAL "cluster" OR ${kind}/${name} IN_LIST PH_ONE_THREAD)
-    target_sources(test_${kind}_${name} PRIVATE lib/one_thread.c)
+    target_link_libraries(test_${kind}_${name} PRIVATE ph_test_one_thread)
     ph_link_sanitizers_in(test_${kind}_${name})
     if(PH_SANITIZE STREQUAL "thread")
       set_target_properties(test_${kind}_${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)

@@ -32,8 +32,10 @@ build_old_in()
     rm -rf "$1/tree" "$1/build"
     mkdir "$1/tree"
     git -C "$PH_SOURCE_DIR" archive "$old_commit" | tar -x -C "$1/tree"
+    # It gets little work, so optimising it would take longer than it saves.
     cmake -S "$1/tree" -B "$1/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DPH_BUILD_TESTS=OFF \
-        "${launcher[@]}" >"$1/log" 2>&1 || fail "the old program cannot be configured: see $1/log"
+        -DCMAKE_C_FLAGS_RELEASE=-DNDEBUG "${launcher[@]}" >"$1/log" 2>&1 ||
+        fail "the old program cannot be configured: see $1/log"
     cmake --build "$1/build" --target prochub prochub-keeper >>"$1/log" 2>&1 ||
         fail "the old program does not build: see $1/log"
     touch "$1/done"
