@@ -13,6 +13,13 @@ rm -rf "$dir"
 mkdir -p "$dir"
 cd "$dir"
 
+# The `python3` of a version manager is a script that takes longer than most programs of the tests.
+if [ -x /usr/bin/python3 ]; then
+    mkdir -p "$dir.path"
+    ln -sf /usr/bin/python3 "$dir.path"
+    PATH=$dir.path:$PATH
+fi
+
 # Nodes go on calling the port of one that has ended, and the kernel may give it to a test that runs
 # beside this one. So each test has a loopback of its own, if this user may make one.
 # PH_DOWNLOADS marks a test that needs Debian's archive.
