@@ -64,7 +64,7 @@ agree n1 n2 n3
 same $((n + beats)) "$(local_sum n1 n2 n3)"
 eventually 20 beats_fresh $beats
 [ "$(cut -d' ' -f1,2 "$dir/beats" | sort -u | wc -l)" -gt $beats ] || fail "no process ran a second time"
-eventually 20 runs beat $beats # a shell's fork counts until it has executed its program
+eventually 20 runs beat $beats
 at_most "$(doubled)" 0 ms "majority: the longest time that a process ran twice"
 
 rule "majority: what was counted elsewhere meanwhile is what counts"

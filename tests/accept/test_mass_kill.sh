@@ -47,12 +47,11 @@ keeper=$(keeper_of "${node_pid[n1]}")
 [ -n "$keeper" ] || fail "no keeper"
 zombies()
 {
-    local pid stat count=0
+    local pid state count=0
     for pid in $(cat "/proc/$keeper/task/$keeper/children") \
         $(cat /proc/"${node_pid[n1]}"/task/*/children); do
-        stat=$(cat "/proc/$pid/stat") || continue
-        stat=${stat##*) }
-        [ "${stat:0:1}" != Z ] || count=$((count + 1))
+        state_of "$pid"
+        [ "$state" != Z ] || count=$((count + 1))
     done
     [ $count = 0 ]
 }

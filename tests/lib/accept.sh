@@ -14,6 +14,7 @@ dir=$(mktemp -d "${TMPDIR:-/tmp}/accept.XXXXXX")
 unset XDG_RUNTIME_DIR
 export HOME=$dir
 mkdir "$dir/bin"
+mkfifo "$dir/tick" # nobody writes to it
 python=/usr/bin/python3
 [ -x "$python" ] || python=$(python3 -c 'import sys; print(sys.executable)')
 ran_rule=start
@@ -63,6 +64,12 @@ need()
     done
 }
 
+# tick SECONDS: a pause that starts no process.
+tick()
+{
+    read -rt "$1" _ <>"$dir/tick" || true
+}
+
 # eventually SECONDS COMMAND…: until it succeeds. The only place that waits. Each try costs a process or
 # more, so the pauses grow.
 eventually()
@@ -72,7 +79,7 @@ eventually()
     until "$@" 2>/dev/null; do
         [ $SECONDS -lt $end ] || fail "did not come true: $*"
         printf -v pause 0.%03d $pause_ms
-        sleep "$pause"
+        tick "$pause"
         pause_ms=$((pause_ms < 200 ? pause_ms * 11 / 10 : pause_ms))
     done
 }
@@ -101,15 +108,7 @@ free_port()
 
 # ---- Processes ----
 
-. "${BASH_SOURCE[0]%/*}/freeze.sh"
-
-alive()
-{
-    local stat
-    stat=$(cat "/proc/$1/stat" 2>/dev/null) || return 1
-    stat=${stat##*) }
-    [ "${stat:0:1}" != Z ]
-}
+. "${BASH_SOURCE[0]%/*}/processes.sh"
 
 gone()
 {
@@ -234,10 +233,10 @@ exits()
 {
     local code=0 want=$1 start
     shift
-    start=$(now_ms)
+    start=${EPOCHREALTIME/./}
     "$@" >"$dir/out" 2>"$dir/err" || code=$?
-    took=$(($(now_ms) - start))
-    cat "$dir/err" >>"$dir/all.log"
+    took=$(((${EPOCHREALTIME/./} - start) / 1000))
+    [ ! -s "$dir/err" ] || cat "$dir/err" >>"$dir/all.log"
     [ "$code" = "$want" ] || fail "exit code $code instead of $want: $*"
 }
 
@@ -277,7 +276,7 @@ at_most()
 # value EXPR [FILE]: prints EXPR (Python) of v, the list of all JSON values in the file ($dir/out).
 value()
 {
-    "$python" -c "$value_program" "$1" "${2:-$dir/out}"
+    "$python" -S -c "$value_program" "$1" "${2:-$dir/out}"
 }
 value_program='
 import json, re, sys
@@ -307,7 +306,7 @@ finish()
     local end=$((SECONDS + 10 + (PH_SCALE > 1 ? 20 : 0)))
     for pid in "${!owned[@]}"; do
         while alive "$pid" && [ $SECONDS -lt $end ]; do
-            sleep 0.02
+            tick 0.02
         done
         kill -KILL "$pid" 2>/dev/null
     done

@@ -183,15 +183,15 @@ for e in json.load(sys.stdin):
 
 # ---- Children that tell when they ran ----
 
-# start_beats NODE PREFIX COUNT: OS processes that write "ID EPOCH MILLISECONDS" into $dir/beats.
+# start_beats NODE PREFIX COUNT: OS processes that write "ID EPOCH MILLISECONDS" into $dir/beats. They
+# start no processes: with two for each beat, they would take both processors from the nodes.
 start_beats()
 {
-    [ -e "$dir/bin/beat" ] || program beat dash
-    [ -e "$dir/bin/beatsleep" ] || program beatsleep sleep
+    [ -e "$dir/bin/beat" ] || program beat bash
     [ -e "$dir/beat" ] || cat >"$dir/beat" <<END
 while :; do
-    echo "\$PROCHUB_ID \$PROCHUB_EPOCH \$(date +%s%3N)" >>$dir/beats
-    $dir/bin/beatsleep 0.05
+    echo "\$PROCHUB_ID \$PROCHUB_EPOCH \$((\${EPOCHREALTIME/[.,]/} / 1000))" >>$dir/beats
+    read -rt 0.05 _ <>$dir/tick
 done
 END
     on "$1" "start $2-[1..$3] -- $dir/bin/beat $dir/beat"

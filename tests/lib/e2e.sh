@@ -44,14 +44,11 @@ eventually()
     done
 }
 
-. "${BASH_SOURCE[0]%/*}/freeze.sh"
+. "${BASH_SOURCE[0]%/*}/processes.sh"
 
-# Gone, or a zombie that somebody else has to reap.
 is_gone()
 {
-    local state
-    state=$(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null) || return 0
-    [ "${state:0:1}" = Z ]
+    ! alive "$1"
 }
 
 finish()

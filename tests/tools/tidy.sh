@@ -30,10 +30,8 @@ list_files()
 # $scratch/code/FILE: FILE with its comments and literals blanked, line by line.
 blank_comments()
 {
-    local file
-    for file in "${sources[@]}"; do
-        mkdir -p "$scratch/code/${file%/*}"
-    done
+    local places=("${sources[@]%/*}")
+    mkdir -p "${places[@]/#/$scratch/code/}"
     awk -v out="$scratch/code/" '
     FNR == 1 { if (file) close(file); file = out FILENAME; comment = 0; printf "" >file }
     {
