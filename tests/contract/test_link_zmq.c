@@ -302,7 +302,7 @@ static void a_peer_is_called_when_there_are_descriptors_again(void **state)
 static atomic_bool long_pauses;
 /* While this is set, it sends its first ping after a second, and hardly waits for the answer. */
 static atomic_bool early_pings;
-/* While this is set, a socket that is closed waits an hour for its frames, if it waits at all. */
+/* While this is set, a closed socket that would wait 100 ms for its frames waits an hour. */
 static atomic_bool long_linger;
 
 int real_setsockopt(void *, int, const void *, size_t) __asm__("__real_zmq_setsockopt");
@@ -318,7 +318,7 @@ int wrap_setsockopt(void *socket, int option, const void *value, size_t size)
         value = &ping_ms;
     if (option == ZMQ_HEARTBEAT_TIMEOUT && early_pings)
         value = &pong_ms;
-    if (option == ZMQ_LINGER && long_linger && *(const int *)value > 0)
+    if (option == ZMQ_LINGER && long_linger && *(const int *)value >= 100)
         value = &hour_ms;
     return real_setsockopt(socket, option, value, size);
 }
@@ -478,7 +478,7 @@ static void a_channel_that_is_dropped_ends_in_a_reset(void **state)
     assert_int_equal(end, ECONNRESET);
 }
 
-/* A goodbye may wait behind more frames than the kernel takes. */
+/* A goodbye may wait behind more frames than the kernel takes, which is 4 MiB by default. */
 static void frames_that_wait_at_the_end_are_still_sent(void **state)
 {
     enum { FRAMES = 256, FRAME_BYTES = 64 * 1024 };
