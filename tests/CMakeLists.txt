@@ -52,7 +52,7 @@ function(ph_link_sanitizers_in target)
   endif()
 endfunction()
 
-# Objects, not libraries: no test names the first, and the second has to come before the engine's.
+# Objects, not archives: no test calls the first, and the second replaces the engine's rcu.c.
 add_library(ph_test_one_thread OBJECT lib/one_thread.c)
 add_library(ph_test_sim_rcu OBJECT sim/rcu.c)
 target_link_libraries(ph_test_one_thread PRIVATE ph_flags)

@@ -70,8 +70,8 @@ tick()
     read -rt "$1" _ <>"$dir/tick" || true
 }
 
-# eventually SECONDS COMMAND…: until it succeeds. The only place that waits. Each try costs a process or
-# more, so the pauses grow.
+# eventually SECONDS COMMAND…: until it succeeds. The only place that waits. Most tries cost a process
+# or more, so the pauses grow.
 eventually()
 {
     local end=$((SECONDS + $1 * (PH_SCALE > 1 ? 4 : 1) + 1)) pause_ms=20 pause

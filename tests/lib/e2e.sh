@@ -31,7 +31,7 @@ tick()
     return 0
 }
 
-# eventually COMMAND...: until it succeeds. Each try costs a process or more, so the pauses grow, up
+# eventually COMMAND...: until it succeeds. Most tries cost a process or more, so the pauses grow, up
 # to PAUSE_MS_MAX.
 eventually()
 {

@@ -1,6 +1,6 @@
 #!/bin/sh
 # in_dir.sh DIR COMMAND...: runs a test in a fresh directory of its own, which stays for a look
-# afterwards.
+# afterwards. DIR.path beside it comes first in its PATH.
 set -eu
 
 dir=$1
