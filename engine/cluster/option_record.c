@@ -128,12 +128,15 @@ static uint64_t weight_of(const struct ph_option_record *record, struct line lik
 
 struct sides {
     const struct ph_option_record *base, *other, *later;
+    bool alike; /* they differ in no line and no weight, as at nearly every hello */
 };
 
 /* The record that gives the key its value. The configuration of a later record fills the gaps of
  * the base, since a hub that has grown from it must not lose that to two empty newcomers. */
 static const struct ph_option_record *giver_of(const struct sides *sides, struct line like)
 {
+    if (sides->alike)
+        return sides->base;
     /* The size that a lone node has set earlier could stop all children under a hub's strategy. */
     bool covers = sides->base->of_several != sides->other->of_several && is_of_strategy(like);
     uint64_t weight = weight_of(sides->other, like, covers);
@@ -161,6 +164,8 @@ static struct sides find_sides(const struct ph_option_record *ours,
                  : ours->of_several                     ? ours
                                                         : theirs;
     sides.other = sides.base == ours ? theirs : ours;
+    sides.alike = ours->of_several == theirs->of_several && strcmp(ours->said, theirs->said) == 0 &&
+                  memcmp(ours->clocks, theirs->clocks, sizeof ours->clocks) == 0;
     return sides;
 }
 
