@@ -24,7 +24,8 @@ set(PH_ONE_THREAD
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
   unit/loop unit/mailbox unit/mesh_attachments unit/mesh_turns unit/option_record
-  unit/wait_pause contract/child_protocol)
+  unit/mesh_aliases unit/mesh_full unit/natural unit/supply unit/wait_pause
+  contract/child_protocol contract/journal contract/link_sim)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -44,13 +45,15 @@ endfunction()
 include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=gold PH_HAS_GOLD)
 
-# gcc's shared runtimes of the sanitizers cost a sixth of the time. Modules need them, but the tests
-# that only compute load none.
+# gcc's shared runtimes of the sanitizers cost a sixth of a test that computes, and a fifth of a start
+# of the program.
 function(ph_link_sanitizers_in target)
   if(PH_SANITIZE STREQUAL "address" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
     target_link_options(${target} PRIVATE -static-libasan -static-libubsan)
   endif()
 endfunction()
+ph_link_sanitizers_in(prochub)
+ph_link_sanitizers_in(prochub-keeper)
 
 # Objects, not archives: no test calls the first, and the second replaces the engine's rcu.c.
 add_library(ph_test_one_thread OBJECT lib/one_thread.c)
@@ -63,7 +66,9 @@ function(ph_test kind name)
   add_executable(test_${kind}_${name} ${kind}/test_${name}.c)
   target_link_libraries(test_${kind}_${name} PRIVATE ${ARGN} PkgConfig::CMOCKA)
   target_link_options(test_${kind}_${name} PRIVATE $<$<BOOL:${PH_HAS_GOLD}>:-fuse-ld=gold>)
-  if(NOT PH_SANITIZE STREQUAL "") # optimising a test's own code takes longer than it saves
+  # Optimising a test's own code takes longer than it saves. But a missing barrier in inlined code
+  # shows only then.
+  if(NOT PH_SANITIZE STREQUAL "" OR NOT kind STREQUAL "torture")
     target_compile_options(test_${kind}_${name} PRIVATE -Og)
   endif()
   set_target_properties(test_${kind}_${name} PROPERTIES
@@ -405,6 +410,9 @@ set(PH_TEST_MODULES_DIR ${PROJECT_BINARY_DIR}/tests/modules)
 function(ph_test_module name source)
   add_library(ph_test_module_${name} MODULE modules/${source}.c)
   target_link_libraries(ph_test_module_${name} PRIVATE ph_flags)
+  if(PH_SANITIZE STREQUAL "address") # the runtimes come from the program, too
+    target_link_libraries(ph_test_module_${name} PRIVATE -nodefaultlibs c)
+  endif()
   target_compile_definitions(ph_test_module_${name} PRIVATE ${ARGN})
   set_target_properties(ph_test_module_${name} PROPERTIES
     PREFIX "" OUTPUT_NAME ${name} LIBRARY_OUTPUT_DIRECTORY ${PH_TEST_MODULES_DIR})
@@ -500,8 +508,7 @@ if(PH_SANITIZE STREQUAL "" AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND
   ph_test_command(cost growth ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_growth.sh)
 endif()
 
-# The program as its users see it. Under a sanitizer their sizes are divided by PH_SCALE. Those that
-# measure times have the machine for themselves.
+# The program as its users see it. Under a sanitizer their sizes are divided by PH_SCALE.
 set(PH_ACCEPT_ENVIRONMENT ${PH_TEST_ENVIRONMENT})
 if(NOT PH_SANITIZE STREQUAL "")
   list(APPEND PH_ACCEPT_ENVIRONMENT PH_SCALE=10)
@@ -527,6 +534,8 @@ ph_scaled(accept idle)
 ph_scaled(accept noise)
 ph_scaled(accept hostile)
 ph_scaled(accept blocked)
+# A handler that is preempted counts as slow, too.
+set_tests_properties(accept/blocked PROPERTIES RUN_SERIAL TRUE)
 # Several nodes over libzmq, which does not run under ThreadSanitizer (see below).
 if(NOT PH_SANITIZE STREQUAL "thread")
   ph_scaled(accept cluster_grow)
@@ -571,10 +580,9 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_scaled(e2e cluster_configuration)
   ph_scaled(e2e line_moves)
   ph_scaled(e2e returning)
-  set_tests_properties(accept/cluster_grow accept/cluster_pause accept/cluster_partition
-    accept/cluster_heal accept/cluster_bytes accept/cluster_steps PROPERTIES RUN_SERIAL TRUE)
+  # The heartbeats during its commands count against its limits, so these must be quick.
+  set_tests_properties(accept/cluster_bytes PROPERTIES RUN_SERIAL TRUE)
 endif()
-set_tests_properties(accept/many accept/blocked PROPERTIES RUN_SERIAL TRUE)
 
 # The library as embedders get it, the node as a service, and what is installed.
 ph_test(contract abi ph_flags)
