@@ -16,6 +16,7 @@ add_library(ph_ipc STATIC
   api/lists.c
   api/metrics.c
   api/metrics_server.c
+  api/mhd.c
   api/shell.c
   api/watch.c
   command/changes.c
@@ -145,8 +146,8 @@ add_library(ph_ipc STATIC
   output/json_list.c
   output/row.c
 )
-target_link_libraries(ph_ipc PUBLIC ph_mesh ph_engine
-  PRIVATE PkgConfig::ZMQ PkgConfig::SODIUM PkgConfig::MICROHTTPD)
+target_link_libraries(ph_ipc PUBLIC ph_mesh ph_engine PRIVATE PkgConfig::ZMQ PkgConfig::SODIUM)
+target_include_directories(ph_ipc SYSTEM PRIVATE ${MICROHTTPD_INCLUDEDIR}) # see api/mhd.h
 
 # libprochub: the objects that the program has, with only the names of prochub.h. It is never
 # unloaded, because liburcu's thread may still have callbacks into it.

@@ -50,7 +50,8 @@ PH_MUST_CHECK int ph_node_control(struct ph_node *, const struct ph_control_opti
                                   struct ph_error *error);
 
 /* Serves Prometheus metrics over HTTP at "[ADDRESS:]PORT". Without an address that is loopback;
- * the port "*", or NULL, is a free one. Owner of the node only. */
+ * the port "*", or NULL, is a free one. It loads libmicrohttpd.so.12, and is PH_EFAILED without
+ * that. Owner of the node only. */
 PH_MUST_CHECK int ph_node_metrics(struct ph_node *, const char *address, struct ph_error *error);
 
 /* Where a port was opened, or NULL if it was not. Valid as long as the node. */

@@ -1,7 +1,6 @@
 #include "ipc/api/metrics_server.h"
 
 #include <errno.h>
-#include <microhttpd.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,6 +11,7 @@
 #include "engine/base/thread.h"
 #include "engine/child/process/listen.h"
 #include "ipc/api/metrics.h"
+#include "ipc/api/mhd.h"
 #include "ipc/command/session.h"
 #include "ipc/command/settings.h"
 
@@ -21,6 +21,7 @@ struct ph_metrics_server {
     struct ph_node *node;
     struct ph_linking *linking;
     struct ph_listen socket;
+    struct ph_mhd mhd;
     struct MHD_Daemon *daemon;
 };
 
@@ -45,17 +46,18 @@ static enum MHD_Result on_request(void *server, struct MHD_Connection *connectio
                                   size_t *upload_bytes, void **request)
 {
     (void)version, (void)upload, (void)upload_bytes, (void)request;
+    const struct ph_mhd *mhd = &((struct ph_metrics_server *)server)->mhd;
     struct ph_text body = PH_TEXT_INIT;
     unsigned status = answer(server, method, path, &body);
     struct MHD_Response *response =
-        MHD_create_response_from_buffer(body.length, body.data, MHD_RESPMEM_MUST_COPY);
+        mhd->create_response_from_buffer(body.length, body.data, MHD_RESPMEM_MUST_COPY);
     ph_text_fini(&body);
     if (!response)
         return MHD_NO;
-    MHD_add_response_header(response, "Content-Type", "text/plain; version=0.0.4; charset=utf-8");
-    MHD_add_response_header(response, "Allow", "GET, HEAD");
-    enum MHD_Result queued = MHD_queue_response(connection, status, response);
-    MHD_destroy_response(response);
+    mhd->add_response_header(response, "Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+    mhd->add_response_header(response, "Allow", "GET, HEAD");
+    enum MHD_Result queued = mhd->queue_response(connection, status, response);
+    mhd->destroy_response(response);
     return queued;
 }
 /* NOLINTEND(readability-function-size,readability-non-const-parameter) */
@@ -86,7 +88,7 @@ static int start_daemon(struct ph_metrics_server *server)
     ino_t inode = inode_of(server->socket.fd);
     sigset_t before;
     ph_thread_block_signals(&before);
-    server->daemon = MHD_start_daemon(
+    server->daemon = server->mhd.start_daemon(
         MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_ERROR_LOG, 0, on_accept, NULL,
         on_request, server, MHD_OPTION_EXTERNAL_LOGGER, on_error, NULL, MHD_OPTION_LISTEN_SOCKET,
         server->socket.fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)PH_METRICS_CLIENTS_MAX,
@@ -108,11 +110,15 @@ int ph_metrics_server_start(struct ph_node *node, struct ph_linking *linking, co
                             struct ph_metrics_server **result, struct ph_error *error)
 {
     char endpoint[PH_ENDPOINT_MAX + 1];
+    struct ph_mhd mhd;
     int rc = ph_settings_metrics_endpoint(address, endpoint, error);
+    if (rc >= 0)
+        rc = ph_mhd_load(&mhd, error);
     if (rc < 0)
         return rc;
     struct ph_metrics_server *server = ph_alloc(sizeof *server);
-    *server = (struct ph_metrics_server){.node = node, .linking = linking, .socket.fd = -1};
+    *server =
+        (struct ph_metrics_server){.node = node, .linking = linking, .socket.fd = -1, .mhd = mhd};
     rc = ph_listen_make(&server->socket, endpoint);
     if (rc == 0)
         rc = ph_listen_bind(&server->socket);
@@ -140,8 +146,9 @@ void ph_metrics_server_stop(struct ph_metrics_server *server)
     if (!server)
         return;
     if (server->daemon) {
-        MHD_quiesce_daemon(server->daemon); /* gives the socket back, which is closed below */
-        MHD_stop_daemon(server->daemon);
+        /* It gives the socket back, which is closed below. */
+        server->mhd.quiesce_daemon(server->daemon);
+        server->mhd.stop_daemon(server->daemon);
     }
     ph_listen_close(&server->socket);
     ph_free(server);

@@ -25,6 +25,7 @@ eventually inside 'systemctl is-active multi-user.target'
 ok inside 'apt-get install -y --no-install-recommends /mnt/*.deb'
 expect inactive inside 'systemctl is-active prochub'
 ok inside 'ldd /usr/bin/prochub | grep libjemalloc' # a linker may drop it without a word
+ok inside 'prochub --metrics "*" -e count'           # dpkg does not see what is loaded later
 
 # The pages, with the installed program, and the library.
 ok inside 'PH_BUILD_DIR=/usr/bin /mnt/tree/tests/accept/examples.py /mnt/tree README.md docs/tour.md'

@@ -47,6 +47,15 @@ done
 expect_code 2 "$PROCHUB" --metrics yes -e count
 has 'ADDRESS:PORT' "$DIR/err"
 
+# Only metrics need libmicrohttpd. Here its file is empty, and then another library.
+mkdir "$DIR/lib"
+for content in /dev/null "$(ldd "$PROCHUB" | awk '/libsodium/ { print $3 }')"; do
+    cat "$content" >"$DIR/lib/libmicrohttpd.so.12" || fail "no library to copy"
+    LD_LIBRARY_PATH=$DIR/lib expect_code 0 "$PROCHUB" -e count
+    LD_LIBRARY_PATH=$DIR/lib expect_code 1 "$PROCHUB" --metrics '*' -e count
+    has 'metrics: .*libmicrohttpd.so.12: .*; install libmicrohttpd12$' "$DIR/err"
+done
+
 # Unless it is asked for, there is no port.
 node n2
 expect_code 1 grep "pid=$LAST," <(ss -Hltnp)
