@@ -128,7 +128,7 @@ static uint64_t weight_of(const struct ph_option_record *record, struct line lik
 
 struct sides {
     const struct ph_option_record *base, *other, *later;
-    bool alike; /* they differ in no line and no weight, as at nearly every hello */
+    bool alike; /* they differ in no line and no clock, as at nearly every hello */
 };
 
 /* The record that gives the key its value. The configuration of a later record fills the gaps of
@@ -164,7 +164,7 @@ static struct sides find_sides(const struct ph_option_record *ours,
                  : ours->of_several                     ? ours
                                                         : theirs;
     sides.other = sides.base == ours ? theirs : ours;
-    sides.alike = ours->of_several == theirs->of_several && strcmp(ours->said, theirs->said) == 0 &&
+    sides.alike = strcmp(ours->said, theirs->said) == 0 &&
                   memcmp(ours->clocks, theirs->clocks, sizeof ours->clocks) == 0;
     return sides;
 }

@@ -1,6 +1,6 @@
 /*
  * The functions of libmicrohttpd, which is loaded when a node first serves metrics. If it were
- * linked, it and GnuTLS would take a quarter of each start of the program. Any thread.
+ * linked, it and GnuTLS would take a third of each start of the program. Any thread.
  */
 #ifndef PH_IPC_API_MHD_H
 #define PH_IPC_API_MHD_H
