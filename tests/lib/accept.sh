@@ -20,9 +20,12 @@ python=/usr/bin/python3
 ran_rule=start
 declare -A node_pid=() owned=()
 
+. "${BASH_SOURCE[0]%/*}/quietly.sh"
+
 fail()
 {
     trap - ERR
+    be_heard
     [ ! -e "$dir/failed" ] || exit 1
     : >"$dir/failed"
     echo "FAILED: $ran_rule" >&2
@@ -76,7 +79,7 @@ eventually()
 {
     local end=$((SECONDS + $1 * (PH_SCALE > 1 ? 4 : 1) + 1)) pause_ms=20 pause
     shift
-    until "$@" 2>/dev/null; do
+    until quietly "$@"; do
         [ $SECONDS -lt $end ] || fail "did not come true: $*"
         printf -v pause 0.%03d $pause_ms
         tick "$pause"

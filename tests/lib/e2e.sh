@@ -14,8 +14,12 @@ mkfifo "$DIR/tick"
 exec {TICK}<>"$DIR/tick"
 rm "$DIR/tick"
 
+. "${BASH_SOURCE[0]%/*}/processes.sh"
+. "${BASH_SOURCE[0]%/*}/quietly.sh"
+
 fail()
 {
+    be_heard
     echo "FAIL: ${BASH_SOURCE[-1]##*/}:${BASH_LINENO[-2]:-0}: $*" >&2
     : >"$DIR/failed" # behind a pipe, `exit` ends only that part of it
     for log in "$DIR"/*.log; do
@@ -36,15 +40,13 @@ tick()
 eventually()
 {
     local end=$((SECONDS + SOON)) pause_ms=10 pause
-    until "$@" >/dev/null 2>&1; do
+    until quietly "$@" >/dev/null; do
         [ $SECONDS -lt $end ] || fail "did not come true in $SOON s: $*"
         printf -v pause 0.%03d $pause_ms
         tick "$pause"
         pause_ms=$((pause_ms < ${PAUSE_MS_MAX:-200} ? pause_ms * 11 / 10 : pause_ms))
     done
 }
-
-. "${BASH_SOURCE[0]%/*}/processes.sh"
 
 is_gone()
 {
