@@ -581,8 +581,8 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_scaled(e2e cluster_configuration)
   ph_scaled(e2e line_moves)
   ph_scaled(e2e returning)
-  # The heartbeats during its commands count against its limits, so these must be quick.
-  set_tests_properties(accept/cluster_bytes PROPERTIES RUN_SERIAL TRUE)
+  # Their commands must be quick: the first counts the heartbeats meanwhile, the second allows 2 s.
+  set_tests_properties(accept/cluster_bytes accept/cluster_pause PROPERTIES RUN_SERIAL TRUE)
 endif()
 
 # The library as embedders get it, the node as a service, and what is installed.

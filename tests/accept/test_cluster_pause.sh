@@ -59,7 +59,6 @@ kill -CONT "${node_pid[n3]}"
 sed 's/.*/call & get timeout=2s/' "$dir/on3" >"$dir/calls"
 "$prochub" attach "ipc://$dir/n3.d/c.sock" -k -o tsv "$dir/calls" >"$dir/replies" 2>"$dir/err" </dev/null || true
 ! grep -qx 5 "$dir/replies" || fail "$(grep -cx 5 "$dir/replies") stale instances answered"
-sed 's/.*/call & get timeout=30s/' "$dir/on3" >"$dir/calls" # from here on each must be answered
 settled n1 n2 n3
 agree n1 n2 n3
 same $((n + beats)) "$(local_sum n1 n2 n3)"
