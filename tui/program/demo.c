@@ -12,11 +12,12 @@ enum { OTHERS = 2, BEAT_MS = 100, BEATS = 300, CARTS = 120, HOT_CARTS = 12 };
 /* Moves are slowed down, so that one can watch a drain. */
 static const char HUB[] = "shop:migration=hot,move.rate=10";
 
+/* The catalog is just large enough to be copied while it runs (hot.precopy). */
 static const char OPENING[] =
     "wait nodes = 3 ; wait settled = true\n"
     "start cart-[1..120] module=counter tags=shop\n"
     "start pay-[1..6] module=crash tags=shop max_restarts=100\n"
-    "start catalog module=blob args=16M tags=store\n"
+    "start catalog module=blob args=4M tags=store\n"
     "start api-[1..3] tags=front shutdown=1s -- sh -c 'n=$$; while :; do n=$((n * 75 % 65537)); "
     "echo \"GET /cart/$((n % 120)) 200 $((n % 40 + 3)) ms\"; sleep 0.$((n % 7 + 3)); done'\n"
     "start indexer tags=store shutdown=1s -- sh -c 'while :; do seq 200000 | sort -r | cksum | "
