@@ -24,7 +24,7 @@ set(PH_ONE_THREAD
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
   unit/loop unit/mailbox unit/mesh_attachments unit/mesh_turns unit/option_record
-  unit/mesh_aliases unit/mesh_full unit/natural unit/supply unit/wait_pause
+  unit/mesh_aliases unit/mesh_full unit/model unit/natural unit/supply unit/wait_pause
   contract/child_protocol contract/journal contract/link_sim)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
@@ -103,6 +103,7 @@ endif()
 ph_test(unit activity ph_ipc)
 ph_test(unit grid ph_tui)
 ph_test(unit json ph_tui)
+ph_test(unit model ph_tui)
 ph_test(unit paste ph_tui)
 ph_test(unit runner ph_tui)
 ph_test(unit source ph_tui)

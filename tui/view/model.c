@@ -64,12 +64,25 @@ static void note_moves(struct ph_model *model, uint64_t migrating)
     model->most_migrating_ms = model->now_ms;
 }
 
+static uint64_t longest_copy_ms(const struct ph_data *moves)
+{
+    uint64_t longest = 0;
+    for (size_t i = 0; i < ph_data_count(moves); i++) {
+        uint64_t left_ms = ph_json_uint(&moves->rows[i], "left_ms", 0);
+        longest = left_ms > longest ? left_ms : longest;
+    }
+    return longest;
+}
+
 uint64_t ph_model_moves_left(const struct ph_model *model)
 {
     uint64_t left = ph_model_uint(model, "migrating");
     if (left >= model->most_migrating || ph_model_flag(model, "paused"))
         return UINT64_MAX;
-    return (model->status_ms - model->most_migrating_ms) * left / (model->most_migrating - left);
+    uint64_t paced_ms =
+        (model->status_ms - model->most_migrating_ms) * left / (model->most_migrating - left);
+    uint64_t copy_ms = longest_copy_ms(model->data[PH_SLOT_MOVES]);
+    return paced_ms > copy_ms ? paced_ms : copy_ms;
 }
 
 static void note_lock(struct ph_model *model)

@@ -95,7 +95,8 @@ int64_t ph_model_wall_ms(const struct ph_model *);
 
 /* Remaining time of the lock that holds the gate; UINT64_MAX: it has no deadline. */
 uint64_t ph_model_lock_left(const struct ph_model *);
-/* Time until all children are where they belong, at the pace so far; UINT64_MAX: not known. */
+/* Time until all children are where they belong, at the pace so far, but no less than the copy of a
+ * large state still takes. UINT64_MAX: not known. */
 uint64_t ph_model_moves_left(const struct ph_model *);
 
 #endif
