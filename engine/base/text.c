@@ -167,6 +167,38 @@ void ph_text_printf(struct ph_text *text, const char *format, ...)
     text->length += (size_t)length;
 }
 
+/* Each term sets the top bit of a byte that is: below ' ', DEL, above it, a quote, a backslash. A
+ * carry only comes from a byte that is one of these. */
+static bool are_plain(uint64_t eight)
+{
+    const uint64_t each = 0x0101010101010101;
+    uint64_t marks = (eight - each * ' ') | (eight + each) | eight | ((eight ^ each * '"') - each) |
+                     ((eight ^ each * '\\') - each);
+    return !(marks & each * 0x80);
+}
+
+size_t ph_plain_length(const char *text, size_t length)
+{
+    size_t at = 0;
+    for (uint64_t eight; length - at >= sizeof eight; at += sizeof eight) {
+        memcpy(&eight, text + at, sizeof eight);
+        if (!are_plain(eight))
+            break;
+    }
+    while (at < length && text[at] >= ' ' && text[at] <= '~' && text[at] != '"' && text[at] != '\\')
+        at++;
+    return at;
+}
+
+/* Appends the plain bytes from `at` on, and returns where they end. */
+static size_t put_plain(struct ph_text *out, const char *text, size_t at, size_t length)
+{
+    size_t plain = at < length ? ph_plain_length(text + at, length - at) : 0;
+    if (plain)
+        ph_text_append(out, text + at, plain);
+    return at + plain;
+}
+
 static void json_rune(struct ph_text *out, const char *bytes, size_t length, uint32_t rune)
 {
     if (rune == '"' || rune == '\\')
@@ -182,12 +214,7 @@ void ph_text_json(struct ph_text *out, const char *text, size_t length)
 {
     ph_text_reserve(out, length + 2);
     ph_text_put(out, "\"");
-    size_t plain = 0; /* most texts need no escape at all */
-    while (plain < length && text[plain] >= ' ' && text[plain] <= '~' && text[plain] != '"' &&
-           text[plain] != '\\')
-        plain++;
-    ph_text_append(out, text, plain);
-    for (size_t at = plain; at < length;) {
+    for (size_t at = 0; (at = put_plain(out, text, at, length)) < length;) {
         uint32_t rune;
         size_t bytes = ph_utf8_next(text + at, length - at, &rune);
         if (bytes)
@@ -220,7 +247,7 @@ static bool is_deceptive(uint32_t rune)
 void ph_text_printable(struct ph_text *out, const char *text, size_t length)
 {
     ph_text_reserve(out, length);
-    for (size_t at = 0; at < length;) {
+    for (size_t at = 0; (at = put_plain(out, text, at, length)) < length;) {
         uint32_t rune = 0;
         size_t bytes = ph_utf8_next(text + at, length - at, &rune);
         if (!bytes || rune < 0x20 || rune == 0x7f)

@@ -124,6 +124,10 @@ void ph_format(char *text, size_t size, const char *format, va_list args)
  * \u00XX. */
 void ph_text_json(struct ph_text *, const char *text, size_t length);
 
+/* The number of leading bytes that no output escapes: printable ASCII except " and \. Most texts
+ * have no others, and this is much faster than a look at each byte. */
+size_t ph_plain_length(const char *text, size_t length);
+
 /* Appends two hexadecimal digits for each byte. */
 void ph_text_hex(struct ph_text *, const char *bytes, size_t length);
 

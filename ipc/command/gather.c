@@ -241,7 +241,7 @@ uint64_t ph_gather_lost(const struct ph_gather *gather)
 void ph_gather_put_text(struct ph_text *out, const char *text, size_t length)
 {
     size_t from = 0;
-    for (size_t i = 0; i < length; i++) {
+    for (size_t i = ph_plain_length(text, length); i < length; i++) {
         if (text[i] && text[i] != PH_FIELD_END && text[i] != PH_ROW_END)
             continue;
         ph_text_append(out, text + from, i - from);

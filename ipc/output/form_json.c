@@ -186,6 +186,7 @@ static void put_tsv_text(struct ph_text *out, const char *text, size_t length)
     static const char special[] = "\t\n\r", names[] = "tnr";
     for (size_t at = 0; at < length;) {
         size_t from = at;
+        at += ph_plain_length(text + at, length - at);
         while (at < length && (text[at] == '\0' || !strchr(special, text[at])))
             at++;
         ph_text_printable(out, text + from, at - from);

@@ -106,6 +106,24 @@ static void printable_shows_controls_as_escapes(void **state)
     check_escapes(ph_text_printable, cases, PH_COUNT_OF(cases));
 }
 
+/* Every byte at every place, among each kind of neighbour that a carry could reach. */
+static void plain_text_ends_at_the_first_other_byte(void **state)
+{
+    (void)state;
+    char text[19];
+    for (const char *filler = " !#[]~"; *filler; filler++) {
+        for (size_t at = 0; at < sizeof text; at++) {
+            for (int byte = 0; byte < 256; byte++) {
+                bool is_plain = byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\';
+                memset(text, *filler, sizeof text);
+                text[at] = (char)byte;
+                assert_int_equal(ph_plain_length(text, sizeof text), is_plain ? sizeof text : at);
+                assert_int_equal(ph_plain_length(text, at), at);
+            }
+        }
+    }
+}
+
 /* Times are RFC 3339 in UTC, before 1970 too, and stay within its years. */
 static void time_is_rfc_3339(void **state)
 {
@@ -291,6 +309,7 @@ int main(void)
         cmocka_unit_test(text_grows_and_stays_terminated),
         cmocka_unit_test(json_escapes_everything_foreign),
         cmocka_unit_test(printable_shows_controls_as_escapes),
+        cmocka_unit_test(plain_text_ends_at_the_first_other_byte),
         cmocka_unit_test(time_is_rfc_3339),
         cmocka_unit_test(utf8_refuses_malformed_sequences),
         cmocka_unit_test(durations_are_read),
