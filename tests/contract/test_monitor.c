@@ -270,7 +270,7 @@ static void log_file_is_complete(void **state)
     char key[128];
     snprintf(key, sizeof key, "log=%s", fixture->file);
     place_init(&place, *state);
-    LAUNCH(&place, key, "--", "sh", "-c", "yes 1234567 | head -n 1000000");
+    LAUNCH(&place, key, "--", "sh", "-c", "yes $(printf %079d 0) | head -n 100000");
     place_await_down(&place);
     assert_int_equal(stat(fixture->file, &status), 0);
     assert_int_equal(status.st_size, 8000000);

@@ -12,7 +12,7 @@ has_gap()
     has "^\{\"t\":\"gap\",\"lost\":$1\}$" "$DIR/out"
 }
 
-# Under ThreadSanitizer a node of a busy machine has been silent for over 3 s in the mass start below.
+# Under ThreadSanitizer a node of a busy machine has been silent for over 3 s.
 node n1 --listen 'tcp://127.0.0.1:*' --dead-after 15s
 seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
 node n2 --listen 'tcp://127.0.0.1:*' --join "$seed" --dead-after 15s
@@ -28,8 +28,8 @@ reaching=('events node=n2 since=0 where id = bad' 'events node=n2 since=-1h wher
 for question in "${reaching[@]}"; do
     is_quiet "$question"
 done
-long=$(printf 'x%.0s' {1..200})
-expect_code 0 on n2 "start $long-[1..12000] module=echo on=n2" "stop $long-*" 'wait settled'
+seq -f 'dispatch filler to=local payload=%04000g' 1200 >"$DIR/fillers"
+expect_code 0 "$PROCHUB" attach --name n2 <"$DIR/fillers"
 tick
 expect_code 0 on n1 'start new module=echo on=n2' 'dispatch a to=local'
 for question in "${reaching[@]}"; do

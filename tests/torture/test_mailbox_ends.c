@@ -294,11 +294,19 @@ static void send_until_finished(struct sender *sender)
             sched_yield();
 }
 
+/* Before the interruptions begin: on a busy machine each of them gives the processor away. */
+static void fill(struct arena *arena)
+{
+    arena->senders[0].arena = arena;
+    send_until_full(&arena->senders[0]);
+}
+
 /* Senders that race for the room that the reader makes never get more than that. */
 static void limit_holds_while_messages_are_read(void **state)
 {
     (void)state;
     struct arena arena = {0};
+    fill(&arena);
     start_senders(&arena, send_until_finished);
     make_room_in_steps(&arena);
     atomic_store_explicit(&arena.finished, SENDERS, memory_order_relaxed);
