@@ -2,8 +2,9 @@
 # Scripts on standard input, in files and on the command line: order, output, errors, exit codes.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
-# A hundred thousand children, start to end.
-printf 'start w-[1..100000] module=counter\nwait count = 100000\nsend w-7 inc 5\ncall w-7 get\nstop all\nassert count = 0\n' |
+# A hundred thousand children, start to end. ThreadSanitizer on a busy machine needs over 30 s.
+printf '%s\n' 'start w-[1..100000] module=counter timeout=2m' 'wait count = 100000' 'send w-7 inc 5' \
+    'call w-7 get' 'stop all timeout=2m' 'assert count = 0' |
     "$PROCHUB" -o json >"$DIR/out" 2>"$DIR/err" || fail "$(cat "$DIR/err")"
 has '^\{"t":"started","changed":100000,"same":0,"failed":\[\]\}$' "$DIR/out"
 has '^\{"t":"wait","met":true,"waited_ms":[0-9]+\}$' "$DIR/out"
