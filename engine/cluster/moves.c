@@ -22,6 +22,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/fields.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/hub/role.h"
@@ -408,11 +409,15 @@ static void put_row(const struct ph_hub *hub, const struct ph_transfer *move, st
     const char *self = cluster->members[0]->info.name;
     const char *other = cluster->members[move->member]->info.name;
     uint64_t until_ms = move->ended_ms ? move->ended_ms : hub->now_ms;
-    ph_text_printf(out, "%s\x1f%s\x1f%s\x1f%s\x1f%s\x1f%llu\x1f%llu\x1f%s\x1e", move->id,
-                   move->incoming ? other : self, move->incoming ? self : other,
-                   phases[seen_phase(move)], move->hot ? "hot" : "cold",
-                   (unsigned long long)move->bytes, (unsigned long long)(until_ms - move->began_ms),
-                   seen_error(move));
+    ph_field_put(out, move->id);
+    ph_field_put(out, move->incoming ? other : self);
+    ph_field_put(out, move->incoming ? self : other);
+    ph_field_put(out, phases[seen_phase(move)]);
+    ph_field_put(out, move->hot ? "hot" : "cold");
+    ph_field_uint(out, move->bytes);
+    ph_field_uint(out, until_ms - move->began_ms);
+    ph_field_put(out, seen_error(move));
+    ph_field_row(out);
 }
 
 typedef void put_move_fn(const struct ph_hub *, const struct ph_transfer *, struct ph_text *);

@@ -53,8 +53,10 @@ static void put_tags(const struct ph_spec *spec, struct ph_text *out)
 
 static void put_meta(const struct ph_spec *spec, struct ph_text *out)
 {
-    for (size_t i = 0; i < spec->meta_count; i++)
-        ph_text_printf(out, "%s%s\x1f%s", i ? "\x1f" : "", spec->meta[i].key, spec->meta[i].value);
+    for (size_t i = 0; i < spec->meta_count; i++) {
+        ph_text_append(out, spec->meta[i].key, strlen(spec->meta[i].key) + 1);
+        ph_text_append(out, spec->meta[i].value, strlen(spec->meta[i].value) + 1);
+    }
 }
 
 static uint64_t uptime_of(const struct ph_child_info *info, uint64_t now_ms)

@@ -5,6 +5,7 @@
 #ifndef PH_IPC_COMMAND_COMMAND_RUN_H
 #define PH_IPC_COMMAND_COMMAND_RUN_H
 
+#include "engine/base/fields.h"
 #include "ipc/command/session.h"
 #include "ipc/command/target.h"
 
@@ -75,18 +76,10 @@ void ph_session_warn(struct ph_session *, const struct ph_word *, const char *fo
  * which is printed. The caller keeps the op. */
 PH_MUST_CHECK int ph_session_wait(struct ph_session *, struct ph_op *, uint64_t timeout_ms);
 
-/* Runs an inspection inside a step of the hub. `out` gets the text that it writes. */
+/* Runs an inspection inside a step of the hub. `out` gets the rows of fields that it writes. */
 PH_MUST_CHECK int ph_session_inspect(struct ph_session *, struct ph_hub *, ph_inspect_fn fn,
                                      struct ph_text *out);
 
-/* An inspection writes rows that end with \x1e, and fields that end with \x1f. The last field may
- * lack it. */
-enum { PH_FIELD_END = '\x1f', PH_ROW_END = '\x1e' };
-void ph_field_put(struct ph_text *, const char *text);
-void ph_field_uint(struct ph_text *, uint64_t number);
-void ph_field_row(struct ph_text *);
-/* Splits the next row in place. False: there is none. Missing fields are "". */
-bool ph_field_next(char **cursor, const char **fields, size_t count);
 /* Prints the fields as values of the columns, whose types say how to read them. A boolean is true
  * unless its field is empty. A time is one of the node's monotonic clock. */
 void ph_field_values(struct ph_rows *, const struct ph_column *, size_t count,

@@ -159,45 +159,6 @@ int ph_session_inspect(struct ph_session *session, struct ph_hub *hub, ph_inspec
     return rc;
 }
 
-void ph_field_put(struct ph_text *out, const char *text)
-{
-    for (; text && *text; text++)
-        if (*text != PH_FIELD_END && *text != PH_ROW_END)
-            ph_text_append(out, text, 1);
-    ph_text_append(out, &(char){PH_FIELD_END}, 1);
-}
-
-void ph_field_uint(struct ph_text *out, uint64_t number)
-{
-    ph_text_printf(out, "%llu%c", (unsigned long long)number, PH_FIELD_END);
-}
-
-void ph_field_row(struct ph_text *out)
-{
-    ph_text_append(out, &(char){PH_ROW_END}, 1);
-}
-
-bool ph_field_next(char **cursor, const char **fields, size_t count)
-{
-    /* This is no strchr, because a sanitizer would read all the rows that follow, for each row. */
-    char *end = *cursor;
-    while (end && *end && *end != PH_ROW_END)
-        end++;
-    if (!end || !*end)
-        return false;
-    *end = '\0';
-    char *field = *cursor;
-    for (size_t i = 0; i < count; i++) {
-        size_t length = strcspn(field, (const char[]){PH_FIELD_END, '\0'});
-        bool more = field[length] != '\0';
-        fields[i] = field;
-        field[length] = '\0';
-        field += length + more; /* stays at the end, so missing fields are empty */
-    }
-    *cursor = end + 1;
-    return true;
-}
-
 static void put_value(struct ph_rows *rows, const struct ph_column *column, const char *field)
 {
     uint64_t number = strtoull(field, NULL, 10);

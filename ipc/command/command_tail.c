@@ -180,9 +180,9 @@ static void put_lines(struct tail *tail, struct ph_text *out)
         const char *id = ph_log_lines_at(&tail->lines, i, &length, &line);
         ph_field_uint(out, (uint64_t)line.wall_ms);
         ph_field_uint(out, i);
-        ph_gather_put_text(out, id, length);
+        ph_field_bytes(out, id, length);
         ph_field_put(out, !line.seq ? "event" : line.error ? "stderr" : "stdout");
-        ph_gather_put_text(out, line.text, line.length);
+        ph_field_bytes(out, line.text, line.length);
         ph_field_row(out);
     }
     uint64_t wanted = tail->found < tail->limit ? tail->found : tail->limit;

@@ -93,7 +93,7 @@ static void put_record(const struct reader *reader, const struct ph_record *reco
     ph_field_put(reader->out, record->id);
     ph_field_uint(reader->out, record->priority);
     ph_field_uint(reader->out, record->cause);
-    ph_gather_put_text(reader->out, record->text, strlen(record->text));
+    ph_field_put(reader->out, record->text);
     ph_field_row(reader->out);
 }
 

@@ -237,17 +237,3 @@ uint64_t ph_gather_lost(const struct ph_gather *gather)
             lost += answer->gap.lost;
     return lost;
 }
-
-void ph_gather_put_text(struct ph_text *out, const char *text, size_t length)
-{
-    size_t from = 0;
-    for (size_t i = ph_plain_length(text, length); i < length; i++) {
-        if (text[i] && text[i] != PH_FIELD_END && text[i] != PH_ROW_END)
-            continue;
-        ph_text_append(out, text + from, i - from);
-        ph_text_printf(out, "\\x%02X", (unsigned)text[i]);
-        from = i + 1;
-    }
-    ph_text_append(out, text + from, length - from);
-    ph_field_put(out, "");
-}

@@ -2,13 +2,14 @@
  * Gathers what each node of a hub knows only of itself, for commands that show the whole hub.
  *
  * Such a command has a *part*: a function that writes this node's share as rows of fields
- * (command_run.h). The asking node sends the statement to the others, where the same command prints
+ * (fields.h). The asking node sends the statement to the others, where the same command prints
  * only its part. A node that does not answer is named beside the result, which is shown without it.
  * Only for the thread of the session.
  */
 #ifndef PH_IPC_COMMAND_GATHER_H
 #define PH_IPC_COMMAND_GATHER_H
 
+#include "engine/base/fields.h"
 #include "ipc/command/gap.h"
 #include "ipc/command/session.h"
 
@@ -63,8 +64,5 @@ void ph_gather_put_gap(struct ph_text *out, struct ph_gap);
 
 /* How many rows the parts lack, of those gaps that reach into the time that is asked for. */
 uint64_t ph_gather_lost(const struct ph_gather *);
-
-/* ph_field_put drops the bytes that separate fields. This one writes them, and NUL, as \xNN. */
-void ph_gather_put_text(struct ph_text *out, const char *text, size_t length);
 
 #endif

@@ -70,7 +70,7 @@ static void put_clue(struct ph_text *out, const char *about, uint64_t seq, struc
     ph_field_uint(out, (uint64_t)was.since_ms);
     ph_field_uint(out, seq);
     for (size_t i = 0; i < PH_COUNT_OF(texts); i++)
-        ph_gather_put_text(out, texts[i], strlen(texts[i]));
+        ph_field_put(out, texts[i]);
     ph_field_row(out);
 }
 

@@ -4,11 +4,13 @@
 
 #include "ipc/output/row_form.h"
 
-bool ph_row_part(const char **at, const char *end, const char **part, size_t *length)
+/* Takes the next part of a list or map, and moves *at behind it. False: there is none left. The
+ * values of a map are any text of a user, so only NUL can separate them. */
+static bool next_part(const char **at, const char *end, bool map, const char **part, size_t *length)
 {
     if (*at >= end)
         return false;
-    const char *mark = memchr(*at, '\x1f', (size_t)(end - *at));
+    const char *mark = memchr(*at, map ? '\0' : '\x1f', (size_t)(end - *at));
     *part = *at;
     *length = (size_t)((mark ? mark : end) - *at);
     *at += *length + 1;
@@ -20,13 +22,13 @@ void ph_row_put_parts(struct ph_text *out, const struct ph_cell *cell, bool map,
 {
     const char *at = cell->text, *end = at + cell->length, *part;
     size_t length;
-    for (size_t i = 0; ph_row_part(&at, end, &part, &length); i++) {
+    for (size_t i = 0; next_part(&at, end, map, &part, &length); i++) {
         ph_text_put(out, i ? "," : "");
         put(out, part, length);
         if (!map)
             continue;
         ph_text_put(out, "=");
-        if (ph_row_part(&at, end, &part, &length))
+        if (next_part(&at, end, map, &part, &length))
             put(out, part, length);
     }
 }
@@ -56,14 +58,14 @@ static void put_json_parts(struct ph_text *out, const struct ph_cell *cell, bool
     const char *at = cell->text, *end = at + cell->length, *part, *between = "";
     size_t length;
     ph_text_put(out, map ? "{" : "[");
-    while (cell->length && ph_row_part(&at, end, &part, &length)) {
+    while (cell->length && next_part(&at, end, map, &part, &length)) {
         ph_text_put(out, between);
         ph_text_json(out, part, length);
         between = ",";
         if (!map)
             continue;
         ph_text_put(out, ":");
-        if (!ph_row_part(&at, end, &part, &length))
+        if (!next_part(&at, end, map, &part, &length))
             length = 0;
         ph_text_json(out, part, length);
     }

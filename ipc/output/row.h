@@ -55,7 +55,7 @@ enum ph_column_type {
     PH_COLUMN_BYTES,    /* uint64_t; "1.5M" in tables */
     PH_COLUMN_NULLABLE, /* uint64_t where UINT64_MAX is null */
     PH_COLUMN_LIST,     /* text joined by '\x1f'; JSON array of strings; commas in tables */
-    PH_COLUMN_MAP,      /* "key\x1fvalue\x1f…"; JSON object; key=value in tables */
+    PH_COLUMN_MAP,      /* keys and values that end with NUL; JSON object; k=v in tables */
     PH_COLUMN_JSON,     /* text that is JSON already, and is printed as it is in every form */
 };
 

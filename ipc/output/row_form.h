@@ -52,10 +52,6 @@ struct ph_rows {
 
 extern const struct ph_row_form ph_row_json, ph_row_jsonl, ph_row_table, ph_row_tsv;
 
-/* Takes the next part of a text whose parts are separated by '\x1f', and moves *at behind it.
- * False: there is none left. */
-bool ph_row_part(const char **at, const char *end, const char **part, size_t *length);
-
 /* Prints a list as "a,b" or a map as "k=v,l=w"; `put` prints each part. */
 void ph_row_put_parts(struct ph_text *, const struct ph_cell *, bool map,
                       void (*put)(struct ph_text *, const char *text, size_t length));

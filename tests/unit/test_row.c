@@ -55,7 +55,7 @@ static void put_rows(struct ph_rows *rows)
     ph_rows_uint(rows, 4711);
     ph_rows_str(rows, "a\x1f"
                       "b,c");
-    ph_rows_str(rows, "k\x1fv\x1fl\x1f");
+    ph_rows_text(rows, "k\0v\0l\0", sizeof "k\0v\0l\0");
     ph_rows_str(rows, "{\"x\":[1,2]}");
     assert_int_equal(ph_rows_end_row(rows), 0);
     ph_rows_text(rows, "\xe6\xbc\xa2\t\\\x1b", 6);
