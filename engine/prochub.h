@@ -375,7 +375,7 @@ PH_MUST_CHECK int ph_conflict_drop(struct ph_hub *, uint64_t number, struct ph_o
 
 struct ph_lock_options {
     const char *name;   /* NULL: the hub makes one ("lock-3") */
-    const char *reason; /* for people; NULL: "" */
+    const char *reason; /* for people, cut to 64 bytes; NULL: "" */
     uint8_t level;      /* events below this priority wait; 1..100, 0 means 10 */
     uint64_t for_ms;    /* 0: the hub's lock.timeout */
     bool discard;       /* events below the level are dropped instead of held */

@@ -100,10 +100,7 @@ static int check_module(const struct ph_module *module, const char *path, struct
                             "%zu bytes: compile it again with this prochub.h",
                             path, module->abi, module->size, PH_MODULE_ABI, sizeof *module);
     if (!is_name(module->name))
-        return ph_error_set(error, PH_EREFUSED,
-                            "%s: its name is not 1 to 64 characters of "
-                            "A-Z a-z 0-9 . _ -",
-                            path);
+        return ph_error_set(error, PH_EREFUSED, "%s: its name is not " PH_NAME_RULE, path);
     if (!module->init || !module->handle)
         return ph_error_set(error, PH_EREFUSED, "%s: module %s lacks init or handle", path,
                             module->name);

@@ -606,8 +606,7 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
     static const struct ph_dispatch_options defaults = {0};
     options = options ? options : &defaults;
     if (!ph_name_is_valid(name))
-        return ph_error_set(error, PH_EUSAGE,
-                            "event '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
+        return ph_error_set(error, PH_EUSAGE, "event '%s': use " PH_NAME_RULE, name);
     if (options->priority > PH_PRIORITY_USER_MAX)
         return ph_error_set(error, PH_EUSAGE, "priority %u: use 0 to %d", options->priority,
                             PH_PRIORITY_USER_MAX);
@@ -646,9 +645,7 @@ int ph_hook_check(const struct ph_hook_options *options, struct ph_error *error)
         return ph_error_set(error, PH_EUSAGE, "hook '%s': use the name of a hook or of an event",
                             options && options->hook ? options->hook : "");
     if (options->id && !ph_name_is_valid(options->id))
-        return ph_error_set(error, PH_EUSAGE,
-                            "handler name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -",
-                            options->id);
+        return ph_error_set(error, PH_EUSAGE, "handler name '%s': use " PH_NAME_RULE, options->id);
     if (!options->exec == !options->function)
         return ph_error_set(error, PH_EUSAGE, "a hook needs an executable or a function");
     if (options->exec && options->exec[0] != '/')

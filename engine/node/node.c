@@ -31,8 +31,7 @@ static int choose_name(const char *wanted, char *name, struct ph_error *error)
         wanted = host;
     }
     if (!ph_name_is_valid(wanted))
-        return ph_error_set(error, PH_EUSAGE,
-                            "node name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", wanted);
+        return ph_error_set(error, PH_EUSAGE, "node name '%s': use " PH_NAME_RULE, wanted);
     memcpy(name, wanted, strlen(wanted) + 1);
     return 0;
 }

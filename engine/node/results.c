@@ -51,9 +51,7 @@ static int check_name(const char *name, struct ph_error *error)
 {
     if (name && ph_name_is_valid(name))
         return 0;
-    return ph_error_set(error, PH_EUSAGE,
-                        "request '%.80s': use 1 to 64 characters of A-Z a-z 0-9 . _ -",
-                        name ? name : "");
+    return ph_error_set(error, PH_EUSAGE, "request '%.80s': use " PH_NAME_RULE, name ? name : "");
 }
 
 struct ph_results *ph_results_create(void)

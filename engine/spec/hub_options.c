@@ -435,8 +435,7 @@ int ph_hub_options_read(struct ph_hub_options *out, const char *name, const char
                         size_t count, struct ph_error *error)
 {
     if (!ph_name_is_valid(name))
-        return ph_error_set(error, PH_EUSAGE,
-                            "hub name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
+        return ph_error_set(error, PH_EUSAGE, "hub name '%s': use " PH_NAME_RULE, name);
     int rc = ph_hub_options_parse(out, texts, count, error);
     return rc ? rc : ph_hub_options_check(out, error);
 }

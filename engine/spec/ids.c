@@ -173,7 +173,7 @@ static int explain(int rc, const char *pattern, struct ph_error *error)
 {
     char why[96];
     if (rc == PH_EUSAGE)
-        return refuse(pattern, rc, "an id has 1 to 255 bytes of UTF-8 without spaces", error);
+        return refuse(pattern, rc, PH_ID_RULE, error);
     if (rc == PH_ELIMIT) {
         snprintf(why, sizeof why, "one request takes at most %d ids", PH_IDS_MAX);
         return refuse(pattern, rc, why, error);

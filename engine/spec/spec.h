@@ -180,8 +180,11 @@ const char *ph_spec_meta(const struct ph_spec *, const char *key); /* NULL: it h
 bool ph_spec_has_tag(const struct ph_spec *, const char *tag);
 bool ph_spec_same_tags(const struct ph_spec *, const struct ph_spec *);
 
-/* Is it a valid name of a node, a hub or a lock: [A-Za-z0-9._-]{1,64}? */
+/* Is it a valid name of a node, a hub or a lock? */
 bool ph_name_is_valid(const char *name);
+/* For errors: what that and ph_id_is_valid ask for. */
+#define PH_NAME_RULE "1 to 64 characters of A-Z a-z 0-9 . _ -"
+#define PH_ID_RULE "an id has 1 to 255 bytes of UTF-8 without spaces"
 
 /* Converts "TERM", "SIGTERM", "term", "15" or "RTMIN+2" to a number (or PH_EUSAGE), and a number to
  * its name without SIG ("TERM", a constant text). */

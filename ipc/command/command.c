@@ -540,6 +540,7 @@ const struct ph_command ph_commands[] = {
         .summary = "release the newest of this session's locks, or the one named",
         .flags = PH_COMMAND_HUB | PH_COMMAND_ACTS,
         .options = {OPTION(TEXT, "name")},
+        .check = ph_check_unlock,
         .run = ph_command_unlock,
     },
     {
@@ -596,6 +597,7 @@ const struct ph_command ph_commands[] = {
         .flags = PH_COMMAND_HUB | PH_COMMAND_ACTS,
         .min = 1,
         .max = 1,
+        .check = ph_check_hook_remove,
         .run = ph_command_hook_remove,
     },
     {

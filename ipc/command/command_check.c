@@ -109,6 +109,25 @@ int ph_check_conflict_show(const struct ph_args *args, struct ph_script_error *e
 
 /* ---- Hubs ------------------------------------------------------------------------------------ */
 
+/* `word` is NULL if the name is optional and not given. */
+static int check_name(const struct ph_word *word, const char *name, struct ph_script_error *error)
+{
+    if (!word || ph_name_is_valid(name))
+        return 0;
+    return ph_word_refuse(word, error, PH_EUSAGE, "%s: use " PH_NAME_RULE,
+                          ph_word_shown(word).text);
+}
+
+int ph_check_unlock(const struct ph_args *args, struct ph_script_error *error)
+{
+    return check_name(ph_args_value(args, "name"), ph_args_text(args, "name"), error);
+}
+
+int ph_check_hook_remove(const struct ph_args *args, struct ph_script_error *error)
+{
+    return check_name(args->words[0], args->words[0]->text, error);
+}
+
 int ph_check_lock(const struct ph_args *args, struct ph_script_error *error)
 {
     if (is_zero(args, "priority"))
@@ -117,7 +136,7 @@ int ph_check_lock(const struct ph_args *args, struct ph_script_error *error)
     if (is_zero(args, "for"))
         return ph_word_refuse(ph_args_value(args, "for"), error, PH_EUSAGE,
                               "for=0 would end at once: a duration like for=60s");
-    return 0;
+    return check_name(ph_args_value(args, "name"), ph_args_text(args, "name"), error);
 }
 
 /* Whether the options are complete depends on those that the hub has. */

@@ -9,8 +9,8 @@
 #include "ipc/command/command.h"
 
 ph_command_check_fn ph_check_restart, ph_check_signal, ph_check_migrate, ph_check_migrations,
-    ph_check_quorum, ph_check_conflict_show, ph_check_conflict_drop, ph_check_lock,
-    ph_check_hub_create, ph_check_hub_set, ph_check_hook_add;
+    ph_check_quorum, ph_check_conflict_show, ph_check_conflict_drop, ph_check_lock, ph_check_unlock,
+    ph_check_hub_create, ph_check_hub_set, ph_check_hook_add, ph_check_hook_remove;
 
 /* What the first word of `migrations` asks for. Those before RETRY are an enum ph_moves_order. */
 enum { PH_MIGRATIONS_RETRY = PH_MOVES_CANCEL + 1, PH_MIGRATIONS_ABORT, PH_MIGRATIONS_UNKNOWN };

@@ -123,9 +123,10 @@ static int read_ids(struct ph_session *session, const struct ph_args *args, stru
         const struct ph_word *word = args->words[i];
         int rc = word->quoted ? ph_ids_add(ids, word->text, word->length)
                               : ph_ids_add_range(ids, word->text, &error);
+        if (rc == PH_EUSAGE && word->quoted)
+            return ph_session_error(session, word, rc, "%s: " PH_ID_RULE, ph_word_shown(word).text);
         if (rc < 0)
-            return ph_session_error(session, word, rc, "%s",
-                                    error.text[0] ? error.text : "not an id");
+            return ph_session_refuse(session, word, rc, &error);
     }
     return 0;
 }
@@ -278,8 +279,7 @@ int ph_command_plan(struct ph_session *session, const struct ph_args *args)
         return ph_session_error(session, verb, PH_EUSAGE,
                                 "plan what? join NAME, leave NODE or drain NODE");
     if (!ph_name_is_valid(node->text))
-        return ph_session_error(session, node, PH_EUSAGE,
-                                "a node's name is 1 to 64 characters of A-Z a-z 0-9 . _ -");
+        return ph_session_error(session, node, PH_EUSAGE, "a node's name is " PH_NAME_RULE);
     int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;

@@ -154,8 +154,7 @@ static int read_value(const struct ph_option *option, const struct ph_word *word
     case PH_OPTION_NAME:
         if (ph_name_is_valid(text))
             return 0;
-        return ph_word_refuse(word, error, PH_EUSAGE,
-                              "%s: use 1 to 64 characters of A-Z a-z 0-9 . _ -",
+        return ph_word_refuse(word, error, PH_EUSAGE, "%s: use " PH_NAME_RULE,
                               ph_word_shown(word).text);
     case PH_OPTION_FLAG:
         *number = 1;

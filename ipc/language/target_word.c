@@ -5,6 +5,7 @@
 
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
+#include "engine/spec/spec.h"
 
 static int refuse(const struct ph_word *word, struct ph_script_error *error, const char *why)
 {
@@ -69,7 +70,7 @@ int ph_target_word_read(const struct ph_word *word, struct ph_target_word *targe
             target->form = PH_TARGET_GLOB;
     }
     if (target->form == PH_TARGET_ID && !ph_id_is_valid(word->text, word->length))
-        return refuse(word, error, "an id has 1 to 255 bytes of UTF-8 without spaces");
+        return refuse(word, error, PH_ID_RULE);
     return 0;
 }
 

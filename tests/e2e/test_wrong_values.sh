@@ -6,13 +6,20 @@ mark="start mark wait=exit -- touch $DIR/ran"
 
 for wrong in 'signal a HUPP' 'restart a at_a_time=0' 'migrate a onto n1' 'migrations puase' \
     'migrations retry' 'quorum reset 0' 'conflict drop x' 'lock for=0' 'hub set' 'hub set remembr=1' \
-    'hub create h remember=x' 'hub create a/b' 'hook add news' 'hook add news exec=relative'; do
+    'hub create h remember=x' 'hub create a/b' 'hook add news' 'hook add news exec=relative' \
+    'lock name=a/b' 'unlock name=a/b' 'hook remove a/b'; do
     expect_code 2 "$PROCHUB" --check -e "$wrong"
     expect_code 2 "$PROCHUB" -e "$mark" -e "$wrong"
     has '^-e2:1:[0-9]+: usage: ' "$DIR/err"
     [ ! -e "$DIR/ran" ] || fail "a line before '$wrong' has run"
 done
 expect_code 0 "$PROCHUB" --check -e 'hook add news exec=~/bin/tell' -e 'signal a $SIGNAL'
+
+# The error says what would be right, also when the line runs.
+for wrong in 'lock name=$N' 'unlock name=$N' 'hook remove $N' 'owner "$N"'; do
+    expect_code 2 "$PROCHUB" -e "let N 'a b' ; $wrong"
+    has 'usage: .*a b.*: .* 1 to (64 characters|255 bytes)' "$DIR/err"
+done
 
 # With `try`, -k or a variable the line fails by itself.
 expect 0 "$PROCHUB" -e 'try signal a HUPP ; count ; exit ; signal a HUPP'
