@@ -10,7 +10,20 @@
 
 enum {
     COPIES_BYTES_MAX = 64 * 1024 * 1024, /* limit; a single copy may be larger */
+    PACE_ANSWERS_MIN = 8, /* the first pieces are small and few, so they do not show the pace */
 };
+
+/* The pace is taken from the answers. The age of the move would include the start of the standby
+ * instance and the save, and the bytes sent would include those that wait in buffers. */
+bool ph_move_copy_time_left(const struct ph_precopy *copy, uint64_t now_ms, uint64_t *left_ms)
+{
+    if (copy->answered < PACE_ANSWERS_MIN)
+        return false;
+    uint64_t unsent = (copy->length - copy->done + copy->piece_bytes - 1) / copy->piece_bytes;
+    *left_ms =
+        (now_ms - copy->first_answer_ms) * (unsent + copy->unanswered) / (copy->answered - 1);
+    return true;
+}
 
 uint64_t ph_move_patch_bytes(const struct ph_transfer *move, struct ph_block_hashes *hashes)
 {

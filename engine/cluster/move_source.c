@@ -453,6 +453,8 @@ void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int cod
         do_without(hub, move);
         return;
     }
+    if (copy->answered++ == 0)
+        copy->first_answer_ms = hub->now_ms;
     copy->unanswered -= copy->unanswered > 0;
     copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
     go_on_copying(hub, move);

@@ -398,7 +398,8 @@ static const char *seen_error(const struct ph_transfer *move)
     return late ? "called off: it was not saved within hot.state_timeout" : error_of(move);
 }
 
-static void put_row(const struct ph_hub *hub, const struct ph_transfer *move, struct ph_text *out)
+static void put_fields(const struct ph_hub *hub, const struct ph_transfer *move,
+                       struct ph_text *out)
 {
     static const char *const phases[] = {
 #define PH_MOVE_PHASE_ROW(name, text) [name] = text,
@@ -417,6 +418,11 @@ static void put_row(const struct ph_hub *hub, const struct ph_transfer *move, st
     ph_field_uint(out, move->bytes);
     ph_field_uint(out, until_ms - move->began_ms);
     ph_field_put(out, seen_error(move));
+}
+
+static void put_row(const struct ph_hub *hub, const struct ph_transfer *move, struct ph_text *out)
+{
+    put_fields(hub, move, out);
     ph_field_row(out);
 }
 
@@ -440,8 +446,9 @@ void ph_moves_inspect(const struct ph_hub *hub, struct ph_text *out)
     list_moves(hub, put_row, out);
 }
 
-/* Appends a row with three more fields: the bytes of the state, those that have arrived, and the
- * time since the move began. The source speaks for a move until it leaves the view or restarts. */
+/* Appends a row that begins with three more fields: the bytes of the state, those that were sent,
+ * and the time since the move began. It ends with the time left of a copy, if that is known. The
+ * source speaks for a move until it leaves the view or restarts. */
 static void put_progress(const struct ph_hub *hub, const struct ph_transfer *move,
                          struct ph_text *out)
 {
@@ -450,9 +457,14 @@ static void put_progress(const struct ph_hub *hub, const struct ph_transfer *mov
         return;
     uint64_t whole = move->copy ? move->copy->length : move->bytes;
     uint64_t sent = move->copy ? move->copy->done : move->phase == PH_MOVE_DONE ? whole : 0;
-    ph_text_printf(out, "%llu\x1f%llu\x1f%llu\x1f", (unsigned long long)whole,
-                   (unsigned long long)sent, (unsigned long long)(hub->now_ms - move->began_ms));
-    put_row(hub, move, out);
+    uint64_t left_ms;
+    ph_field_uint(out, whole);
+    ph_field_uint(out, sent);
+    ph_field_uint(out, hub->now_ms - move->began_ms);
+    put_fields(hub, move, out);
+    if (move->copy && ph_move_copy_time_left(move->copy, hub->now_ms, &left_ms))
+        ph_field_uint(out, left_ms);
+    ph_field_row(out);
 }
 
 void ph_moves_inspect_progress(const struct ph_hub *hub, struct ph_text *out)

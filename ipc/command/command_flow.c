@@ -10,7 +10,7 @@
 #include "ipc/command/natural.h"
 
 /* The fields of ph_moves_inspect_progress and of ph_moves_inspect_flow. */
-enum { WHOLE, SENT, AGO, ID, FROM, TO, PHASE, MODE, BYTES, AGE, ERROR };
+enum { WHOLE, SENT, AGO, ID, FROM, TO, PHASE, MODE, BYTES, AGE, ERROR, LEFT };
 enum { FLOW_FROM, FLOW_TO, FLOW_MOVES, FLOW_BYTES };
 
 struct arrivals {
@@ -74,25 +74,22 @@ static int compare_moves(const void *a, const void *b)
     return ph_natural_compare(x->fields[ID], y->fields[ID]);
 }
 
-static void put_duration(struct ph_rows *rows, bool known, double ms)
+static void put_duration(struct ph_rows *rows, const struct ph_gather_row *move, size_t field)
 {
-    if (known && ms < (double)INT64_MAX)
-        ph_rows_uint(rows, (uint64_t)ms);
+    if (*move->fields[field])
+        ph_rows_uint(rows, (uint64_t)ph_gather_number(move, field));
     else
         ph_rows_str(rows, NULL);
 }
 
 static int put_move(struct ph_rows *rows, const struct ph_gather_row *move)
 {
-    int64_t whole = ph_gather_number(move, WHOLE), sent = ph_gather_number(move, SENT);
-    double age_ms = (double)ph_gather_number(move, AGE);
-    bool copying = !is_over(move) && sent && sent <= whole;
     for (int field = ID; field <= MODE; field++)
         ph_rows_str(rows, *move->fields[field] ? move->fields[field] : NULL);
-    ph_rows_uint(rows, (uint64_t)whole);
-    ph_rows_uint(rows, (uint64_t)sent);
-    put_duration(rows, *move->fields[AGE], age_ms);
-    put_duration(rows, copying, copying ? age_ms * (double)(whole - sent) / (double)sent : 0);
+    ph_rows_uint(rows, (uint64_t)ph_gather_number(move, WHOLE));
+    ph_rows_uint(rows, (uint64_t)ph_gather_number(move, SENT));
+    put_duration(rows, move, AGE);
+    put_duration(rows, move, LEFT);
     ph_rows_str(rows, *move->fields[ERROR] ? move->fields[ERROR] : NULL);
     return ph_rows_end_row(rows);
 }

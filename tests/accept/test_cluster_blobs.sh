@@ -145,3 +145,12 @@ for target in n4 n2 n4; do
 done
 settled n1 n2 n3 n4
 [ "$(ask n1 'count where node = n4' 'v["count"]')" = "$(wc -l <"$dir/first")" ] || fail "they are not on n4"
+
+rule "any node shows the time left of a copy on a slow link"
+has_time_left() { [ "$(ask n3 moves 'any(m["id"] == "big-1" and (m["left_ms"] or 0) > 5000 for m in v)')" = True ]; }
+on n1 "migrate big-1 to n1 timeout=60s"
+link n4 "throttle 1000000"
+on n1 "migrate big-1 to n4 wait=no"
+eventually 20 has_time_left
+link n4 heal
+on n1 "wait migrating = 0 timeout=${patience}s"

@@ -7,6 +7,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -14,6 +15,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/extras.h"
+#include "engine/base/fields.h"
 #include "engine/base/op.h"
 #include "engine/cluster/move_copy.h"
 
@@ -156,6 +158,52 @@ static void only_changed_blocks_go_in_the_end(void **state)
                     BALLAST + (uint64_t)last + 4096);
         end(c, id, 2, messages);
     }
+}
+
+/* The time left of the only move of n1, as its row shows it; -1: none is shown. */
+static long shown_left_ms(struct fake_cluster *c)
+{
+    enum { LEFT = 11 };
+    struct ph_text rows = PH_TEXT_INIT;
+    const char *fields[LEFT + 1];
+    ph_moves_inspect_progress(&fc_hub(c, 0)->hub, &rows);
+    char *cursor = rows.data;
+    bool shown = ph_field_next(&cursor, fields, LEFT + 1) && *fields[LEFT];
+    long left_ms = shown ? strtol(fields[LEFT], NULL, 10) : -1;
+    ph_text_fini(&rows);
+    return left_ms;
+}
+
+/* Each estimate is within a factor of two or a round trip of the truth, although the preparation
+ * has taken much longer than the copy. There is one for most of the copy, and none afterwards. */
+static void time_left_follows_the_pace_of_the_copy(void **state)
+{
+    (void)state;
+    enum { TRIP_MS = 20, STEPS_MAX = 2000 };
+    char id[16];
+    long shown[STEPS_MAX], steps = 0, estimates = 0;
+    struct fake_cluster *c = begin("migration=hot", id);
+    c->ballast = (size_t)24 << 20;
+    c->pipes[0][2].stream_ms = 1500;
+    struct ph_op *move = fc_pin(c, 0, id, "n3");
+    fc_run(c, 1000);
+    c->pipes[0][2].stream_ms = TRIP_MS;
+    for (unsigned ms = 0; ms < 5000 && !is_shown(c, 0, id, "copying"); ms++)
+        fc_run(c, 1);
+    for (; steps < STEPS_MAX && is_shown(c, 0, id, "copying"); fc_run(c, 1))
+        shown[steps++] = shown_left_ms(c);
+    for (long step = 0; step < steps; step++) {
+        long left_ms = steps - step;
+        if (shown[step] < 0)
+            continue;
+        assert_in_range(shown[step] + TRIP_MS, left_ms / 2, 2 * left_ms + 2L * TRIP_MS);
+        estimates++;
+    }
+    assert_in_range(steps, 10 * TRIP_MS, STEPS_MAX - 1);
+    assert_in_range(estimates, steps * 2 / 3, steps - TRIP_MS);
+    assert_int_equal(fc_wait(c, move, 5000), 0);
+    assert_int_equal(shown_left_ms(c), -1);
+    end(c, id, 2, 0);
 }
 
 /* Several copies go at once, and yet no step of the source sends much more than two pieces. */
@@ -448,6 +496,7 @@ int main(void)
         cmocka_unit_test(whole_state_leaves_no_large_buffer),
         cmocka_unit_test(child_works_while_its_copy_goes_ahead),
         cmocka_unit_test(only_changed_blocks_go_in_the_end),
+        cmocka_unit_test(time_left_follows_the_pace_of_the_copy),
         cmocka_unit_test(pieces_of_copies_come_in_small_frames),
         cmocka_unit_test(what_is_small_or_not_wanted_is_not_copied),
         cmocka_unit_test(copy_of_an_instance_before_is_not_used),
