@@ -6,9 +6,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include <xxhash.h>
-
 #include "engine/base/alloc.h"
+#include "engine/base/checksum.h"
 #include "engine/base/prng.h"
 #include "engine/base/text.h"
 #include "engine/child/modules.h"
