@@ -1,6 +1,6 @@
-/* Copies of large states: how the source finds what has changed since the copy, and how the target
- * puts copy and changes together. Both sides keep a hash per block (block_hashes.h), so neither
- * compares nor hashes the whole state while the child is paused. See move.h. */
+/* Copies of large states: how the source paces a copy and finds what has changed since, and how the
+ * target puts copy and changes together. Both sides keep a hash per block (block_hashes.h), so
+ * neither compares nor hashes the whole state while the child is paused. See move.h. */
 #include "engine/cluster/move_copy.h"
 
 #include <string.h>
@@ -10,18 +10,48 @@
 
 enum {
     COPIES_BYTES_MAX = 64 * 1024 * 1024, /* limit; a single copy may be larger */
-    PACE_ANSWERS_MIN = 8, /* the first pieces are small and few, so they do not show the pace */
+    WINDOW_MIN = 2,                      /* unanswered pieces */
+    WINDOW_MAX = 8,
+    TRIP_MAX_MS = 250,        /* a longer one is taken for time in a queue */
+    LAP_ANSWERS = WINDOW_MAX, /* answers come in bursts, so fewer would not show the pace */
 };
 
-/* The pace is taken from the answers. The age of the move would include the start of the standby
- * instance and the save, and the bytes sent would include those that wait in buffers. */
-bool ph_move_copy_time_left(const struct ph_precopy *copy, uint64_t now_ms, uint64_t *left_ms)
+/* ---- The source ------------------------------------------------------------------------------ */
+
+void ph_move_copy_count_answer(struct ph_precopy *copy, uint64_t now_ms)
 {
-    if (copy->answered < PACE_ANSWERS_MIN)
+    uint64_t since_ms = now_ms - copy->lap_began_ms;
+    copy->unanswered -= copy->unanswered > 0;
+    if (copy->answered++ == 0)
+        copy->trip_ms = since_ms < TRIP_MAX_MS ? since_ms : TRIP_MAX_MS;
+    if (copy->answered % LAP_ANSWERS == 0) {
+        copy->lap_ms = since_ms;
+        copy->lap_began_ms = now_ms;
+    }
+}
+
+/* A long link needs a wide window. On a short or slow one the pieces would only queue up before
+ * messages. So the window grows by twice the bandwidth-delay product. */
+static uint64_t window_of(const struct ph_precopy *copy)
+{
+    if (copy->answered < LAP_ANSWERS)
+        return WINDOW_MIN;
+    uint64_t window = WINDOW_MIN + 2 * copy->trip_ms * LAP_ANSWERS / (copy->lap_ms + 1);
+    return window < WINDOW_MAX ? window : WINDOW_MAX;
+}
+
+bool ph_move_copy_may_send(const struct ph_precopy *copy)
+{
+    return copy->done < copy->length && copy->unanswered < window_of(copy);
+}
+
+/* The first lap says too little, because pieces and window are still small then. */
+bool ph_move_copy_time_left(const struct ph_precopy *copy, uint64_t *left_ms)
+{
+    if (copy->answered < 2 * LAP_ANSWERS)
         return false;
     uint64_t unsent = (copy->length - copy->done + copy->piece_bytes - 1) / copy->piece_bytes;
-    *left_ms =
-        (now_ms - copy->first_answer_ms) * (unsent + copy->unanswered) / (copy->answered - 1);
+    *left_ms = copy->lap_ms * (unsent + copy->unanswered) / LAP_ANSWERS;
     return true;
 }
 

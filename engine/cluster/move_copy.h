@@ -16,15 +16,21 @@ struct ph_precopy {
     uint32_t piece_bytes; /* source: size of the next piece */
     uint32_t unanswered;  /* source: number of unanswered pieces */
     uint32_t answered;    /* source: number of answered pieces */
-    uint64_t first_answer_ms;
+    uint64_t trip_ms;     /* source: the round trip of the first piece */
+    uint64_t lap_ms;      /* source: the pace, as the time that the last eight answers took */
+    uint64_t lap_began_ms;
 };
 
 enum { PH_MOVE_PIECE_MAX = 128 * PH_BLOCK_BYTES /* size of a piece of a copy */ };
 
 void ph_move_copy_drop(struct ph_transfer *);
+/* Counts the answer to a piece. */
+void ph_move_copy_count_answer(struct ph_precopy *, uint64_t now_ms);
+/* May the source send another piece? Not if all are sent, or too many are unanswered. */
+bool ph_move_copy_may_send(const struct ph_precopy *);
 /* Estimates the time until the last piece is answered. False: it is too early to tell, or this is
  * the target. */
-bool ph_move_copy_time_left(const struct ph_precopy *, uint64_t now_ms, uint64_t *left_ms);
+bool ph_move_copy_time_left(const struct ph_precopy *, uint64_t *left_ms);
 /* Packs the fields of a PATCH: the changes between the copy of the move and its state, whose block
  * hashes are passed, and computed if they are empty. */
 void ph_move_pack_patch(struct ph_text *records, const struct ph_transfer *,

@@ -34,7 +34,6 @@ enum {
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECE_LAST = PH_MOVE_PIECE_MAX / 2,
-    PIECES_UNDER_WAY = 8,
     SAVE_AWAITED_MS = 100, /* for a crowded move, before the next one is tried */
 };
 
@@ -402,6 +401,7 @@ static void begin_copy(struct ph_hub *hub, struct ph_transfer *move, struct ph_t
     move->copy->length = bytes->length;
     move->copy->bytes = *bytes;
     move->copy->piece_bytes = PIECE_FIRST;
+    move->copy->lap_began_ms = hub->now_ms;
     *bytes = PH_TEXT_INIT;
     ph_block_hashes_init(&move->copy->hashes, move->copy->length);
     ph_move_reserve(hub, move, move->copy->length);
@@ -422,19 +422,19 @@ static void do_without(struct ph_hub *hub, struct ph_transfer *move)
 
 static void copy_later(struct ph_hub *, struct ph_hub_timer *);
 
-/* Sends up to two pieces. Many copies may be answered in one step, so they share a limit, and one
- * that has no answer to wait for tries again by itself. */
+/* Sends up to two pieces. Many answers may come in one step, so their pieces share a limit. What is
+ * left of the window is filled in later steps. */
 static void go_on_copying(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_precopy *copy = move->copy;
     const struct ph_text *records = &hub->cluster->members[move->member]->move_requests.records;
-    for (unsigned i = 0; i < 2 && copy->done < copy->length; i++)
-        if (copy->unanswered < PIECES_UNDER_WAY && records->length < 2 * (size_t)PIECE_LAST)
+    for (unsigned i = 0; i < 2; i++)
+        if (ph_move_copy_may_send(copy) && records->length < 2 * (size_t)PIECE_LAST)
             send_piece(hub, move);
-    if (copy->unanswered) {
-        ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
-    } else if (copy->done < copy->length) {
+    if (ph_move_copy_may_send(copy)) {
         ph_move_arm(hub, move, 1, copy_later);
+    } else if (copy->unanswered) {
+        ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
     } else {
         ph_text_clear(&copy->bytes);
         hold_still_if_due(hub, move); /* no need to wait for room: its bytes are reserved */
@@ -453,9 +453,7 @@ void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int cod
         do_without(hub, move);
         return;
     }
-    if (copy->answered++ == 0)
-        copy->first_answer_ms = hub->now_ms;
-    copy->unanswered -= copy->unanswered > 0;
+    ph_move_copy_count_answer(copy, hub->now_ms);
     copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
     go_on_copying(hub, move);
 }

@@ -149,7 +149,7 @@ settled n1 n2 n3 n4
 rule "any node shows the time left of a copy on a slow link"
 has_time_left() { [ "$(ask n3 moves 'any(m["id"] == "big-1" and (m["left_ms"] or 0) > 5000 for m in v)')" = True ]; }
 on n1 "migrate big-1 to n1 timeout=60s"
-link n4 "throttle 1000000"
+link n4 "throttle 2000000"
 on n1 "migrate big-1 to n4 wait=no"
 eventually 20 has_time_left
 link n4 heal

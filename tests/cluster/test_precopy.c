@@ -200,10 +200,45 @@ static void time_left_follows_the_pace_of_the_copy(void **state)
         estimates++;
     }
     assert_in_range(steps, 10 * TRIP_MS, STEPS_MAX - 1);
-    assert_in_range(estimates, steps * 2 / 3, steps - TRIP_MS);
+    assert_in_range(estimates, steps / 2, steps - TRIP_MS);
     assert_int_equal(fc_wait(c, move, 5000), 0);
     assert_int_equal(shown_left_ms(c), -1);
     end(c, id, 2, 0);
+}
+
+/* With two pieces at a time the move would take more than 20 round trips. */
+static void copy_fills_a_long_line(void **state)
+{
+    (void)state;
+    enum { TRIP_MS = 40 };
+    char id[16];
+    struct fake_cluster *c = begin("migration=hot", id);
+    c->ballast = (size_t)8 << 20;
+    c->pipes[0][2].stream_ms = TRIP_MS;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 15UL * TRIP_MS), 0);
+    assert_int_equal(c->nodes[0]->copies, 1);
+    end(c, id, 2, 0);
+}
+
+/* The window of a copy whose first answer takes `trip_ms`, and each further one `piece_ms`. */
+static uint32_t window_at(uint64_t trip_ms, uint64_t piece_ms)
+{
+    struct ph_precopy copy = {.length = PH_STATE_BYTES_MAX};
+    for (uint64_t answer = 0; answer < 40; answer++)
+        ph_move_copy_count_answer(&copy, trip_ms + answer * piece_ms);
+    while (copy.unanswered < 100 && ph_move_copy_may_send(&copy))
+        copy.unanswered++;
+    return copy.unanswered;
+}
+
+/* On a line that is full, more pieces would only wait before messages and other copies. */
+static void window_opens_only_where_it_helps(void **state)
+{
+    (void)state;
+    assert_int_equal(window_at(2, 20), 2);
+    assert_int_equal(window_at(8000, 4000), 2); /* behind the pieces of many others */
+    assert_in_range(window_at(20, 20), 3, 4);
+    assert_int_equal(window_at(100, 1), 8);
 }
 
 /* Several copies go at once, and yet no step of the source sends much more than two pieces. */
@@ -497,6 +532,8 @@ int main(void)
         cmocka_unit_test(child_works_while_its_copy_goes_ahead),
         cmocka_unit_test(only_changed_blocks_go_in_the_end),
         cmocka_unit_test(time_left_follows_the_pace_of_the_copy),
+        cmocka_unit_test(copy_fills_a_long_line),
+        cmocka_unit_test(window_opens_only_where_it_helps),
         cmocka_unit_test(pieces_of_copies_come_in_small_frames),
         cmocka_unit_test(what_is_small_or_not_wanted_is_not_copied),
         cmocka_unit_test(copy_of_an_instance_before_is_not_used),
