@@ -1,8 +1,8 @@
 /*
- * Rows of fields as one text: the form in which a hub answers an inspection, and a node a command
- * about the whole hub. A row ends with \x1e and a field with \x1f; the last field may lack that.
- * Readers ignore further fields and take missing ones for empty, so a later version may append
- * some.
+ * Rows of fields as one text. Inspections of a hub have this form, and so have the answers of other
+ * nodes to commands about the whole hub. A row ends with \x1e and a field with \x1f; the last field
+ * may lack that. Readers ignore further fields and take missing ones for empty, so a later version
+ * may append some.
  */
 #ifndef PH_ENGINE_BASE_FIELDS_H
 #define PH_ENGINE_BASE_FIELDS_H

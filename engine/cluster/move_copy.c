@@ -12,7 +12,7 @@ enum {
     COPIES_BYTES_MAX = 64 * 1024 * 1024, /* limit; a single copy may be larger */
     WINDOW_MIN = 2,                      /* unanswered pieces */
     WINDOW_MAX = 8,
-    TRIP_MAX_MS = 250,        /* a longer one is taken for time in a queue */
+    TRIP_MAX_MS = 250,        /* the rest of a longer round trip is taken for time in a queue */
     LAP_ANSWERS = WINDOW_MAX, /* answers come in bursts, so fewer would not show the pace */
 };
 
@@ -31,27 +31,29 @@ void ph_move_copy_count_answer(struct ph_precopy *copy, uint64_t now_ms)
 }
 
 /* A long link needs a wide window. On a short or slow one the pieces would only queue up before
- * messages. So the window grows by twice the bandwidth-delay product. */
-static uint64_t window_of(const struct ph_precopy *copy)
+ * messages. So the window grows by twice the bandwidth-delay product. The delay includes the queue
+ * of other states, and the copies would drive each other up if they did not share the limit. */
+bool ph_move_copy_may_send(const struct ph_precopy *copy, uint64_t in_transit)
 {
-    if (copy->answered < LAP_ANSWERS)
-        return WINDOW_MIN;
+    if (copy->done == copy->length)
+        return false;
+    if (copy->unanswered < WINDOW_MIN)
+        return true;
     uint64_t window = WINDOW_MIN + 2 * copy->trip_ms * LAP_ANSWERS / (copy->lap_ms + 1);
-    return window < WINDOW_MAX ? window : WINDOW_MAX;
+    return copy->answered >= LAP_ANSWERS && copy->unanswered < window &&
+           copy->unanswered * in_transit < WINDOW_MAX * copy->length;
 }
 
-bool ph_move_copy_may_send(const struct ph_precopy *copy)
-{
-    return copy->done < copy->length && copy->unanswered < window_of(copy);
-}
-
-/* The first lap says too little, because pieces and window are still small then. */
-bool ph_move_copy_time_left(const struct ph_precopy *copy, uint64_t *left_ms)
+/* The first lap says too little, because pieces and window are still small then. The present lap
+ * counts if it is the longer one, so that a copy which stands still does not seem to end soon. */
+bool ph_move_copy_time_left(const struct ph_precopy *copy, uint64_t now_ms, uint64_t *left_ms)
 {
     if (copy->answered < 2 * LAP_ANSWERS)
         return false;
     uint64_t unsent = (copy->length - copy->done + copy->piece_bytes - 1) / copy->piece_bytes;
-    *left_ms = copy->lap_ms * (unsent + copy->unanswered) / LAP_ANSWERS;
+    uint64_t since_ms = now_ms - copy->lap_began_ms;
+    uint64_t lap_ms = since_ms > copy->lap_ms ? since_ms : copy->lap_ms;
+    *left_ms = lap_ms * (unsent + copy->unanswered) / LAP_ANSWERS;
     return true;
 }
 

@@ -26,11 +26,12 @@ enum { PH_MOVE_PIECE_MAX = 128 * PH_BLOCK_BYTES /* size of a piece of a copy */ 
 void ph_move_copy_drop(struct ph_transfer *);
 /* Counts the answer to a piece. */
 void ph_move_copy_count_answer(struct ph_precopy *, uint64_t now_ms);
-/* May the source send another piece? Not if all are sent, or too many are unanswered. */
-bool ph_move_copy_may_send(const struct ph_precopy *);
+/* May the source send another piece? Not if all are sent, or too many are unanswered. `in_transit`
+ * is the size of all states that it is sending, this one included. */
+bool ph_move_copy_may_send(const struct ph_precopy *, uint64_t in_transit);
 /* Estimates the time until the last piece is answered. False: it is too early to tell, or this is
  * the target. */
-bool ph_move_copy_time_left(const struct ph_precopy *, uint64_t *left_ms);
+bool ph_move_copy_time_left(const struct ph_precopy *, uint64_t now_ms, uint64_t *left_ms);
 /* Packs the fields of a PATCH: the changes between the copy of the move and its state, whose block
  * hashes are passed, and computed if they are empty. */
 void ph_move_pack_patch(struct ph_text *records, const struct ph_transfer *,

@@ -428,10 +428,11 @@ static void go_on_copying(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_precopy *copy = move->copy;
     const struct ph_text *records = &hub->cluster->members[move->member]->move_requests.records;
+    uint64_t in_transit = hub->cluster->moves.bytes;
     for (unsigned i = 0; i < 2; i++)
-        if (ph_move_copy_may_send(copy) && records->length < 2 * (size_t)PIECE_LAST)
+        if (ph_move_copy_may_send(copy, in_transit) && records->length < 2 * (size_t)PIECE_LAST)
             send_piece(hub, move);
-    if (ph_move_copy_may_send(copy)) {
+    if (ph_move_copy_may_send(copy, in_transit)) {
         ph_move_arm(hub, move, 1, copy_later);
     } else if (copy->unanswered) {
         ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
@@ -441,9 +442,14 @@ static void go_on_copying(struct ph_hub *hub, struct ph_transfer *move)
     }
 }
 
+/* Pieces or answers may be lost with a session, so a copy does not go on in another. */
 static void copy_later(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    go_on_copying(hub, ph_container_of(timer, struct ph_transfer, deadline));
+    struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
+    if (move->asked_session == ph_member_session(hub->cluster->members[move->member]))
+        go_on_copying(hub, move);
+    else
+        copy_late(hub, timer);
 }
 
 void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code)

@@ -462,7 +462,7 @@ static void put_progress(const struct ph_hub *hub, const struct ph_transfer *mov
     ph_field_uint(out, sent);
     ph_field_uint(out, hub->now_ms - move->began_ms);
     put_fields(hub, move, out);
-    if (move->copy && ph_move_copy_time_left(move->copy, &left_ms))
+    if (move->copy && ph_move_copy_time_left(move->copy, hub->now_ms, &left_ms))
         ph_field_uint(out, left_ms);
     ph_field_row(out);
 }

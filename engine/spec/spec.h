@@ -182,7 +182,7 @@ bool ph_spec_same_tags(const struct ph_spec *, const struct ph_spec *);
 
 /* Is it a valid name of a node, a hub or a lock? */
 bool ph_name_is_valid(const char *name);
-/* For errors: what that and ph_id_is_valid ask for. */
+/* The rules for names and ids, as errors state them. */
 #define PH_NAME_RULE "1 to 64 characters of A-Z a-z 0-9 . _ -"
 #define PH_ID_RULE "an id has 1 to 255 bytes of UTF-8 without spaces"
 

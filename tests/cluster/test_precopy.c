@@ -220,13 +220,19 @@ static void copy_fills_a_long_line(void **state)
     end(c, id, 2, 0);
 }
 
-/* The window of a copy whose first answer takes `trip_ms`, and each further one `piece_ms`. */
-static uint32_t window_at(uint64_t trip_ms, uint64_t piece_ms)
+/* A copy of 100 pieces to come. Its first answer took `trip_ms`, and 39 more `piece_ms` each. */
+static struct ph_precopy paced(uint64_t trip_ms, uint64_t piece_ms)
 {
-    struct ph_precopy copy = {.length = PH_STATE_BYTES_MAX};
+    struct ph_precopy copy = {.length = 100UL * PH_BLOCK_BYTES, .piece_bytes = PH_BLOCK_BYTES};
     for (uint64_t answer = 0; answer < 40; answer++)
         ph_move_copy_count_answer(&copy, trip_ms + answer * piece_ms);
-    while (copy.unanswered < 100 && ph_move_copy_may_send(&copy))
+    return copy;
+}
+
+/* The window of one among so many equal copies. */
+static uint32_t window_of(struct ph_precopy copy, uint64_t copies)
+{
+    while (copy.unanswered < 100 && ph_move_copy_may_send(&copy, copies * copy.length))
         copy.unanswered++;
     return copy.unanswered;
 }
@@ -235,10 +241,52 @@ static uint32_t window_at(uint64_t trip_ms, uint64_t piece_ms)
 static void window_opens_only_where_it_helps(void **state)
 {
     (void)state;
-    assert_int_equal(window_at(2, 20), 2);
-    assert_int_equal(window_at(8000, 4000), 2); /* behind the pieces of many others */
-    assert_in_range(window_at(20, 20), 3, 4);
-    assert_int_equal(window_at(100, 1), 8);
+    assert_int_equal(window_of(paced(2, 20), 1), 2);
+    assert_int_equal(window_of(paced(8000, 4000), 1), 2); /* it began behind many others */
+    assert_in_range(window_of(paced(20, 20), 1), 3, 4);
+    assert_int_equal(window_of(paced(100, 1), 1), 8);
+    assert_int_equal(window_of(paced(100, 1), 2), 4);
+    assert_int_equal(window_of(paced(100, 1), 16), 2);
+}
+
+/* Else a copy on a link that is cut would seem about to end until its deadline. */
+static void time_left_grows_while_no_answer_comes(void **state)
+{
+    (void)state;
+    uint64_t left_ms;
+    struct ph_precopy copy = paced(10, 10);
+    assert_true(ph_move_copy_time_left(&copy, 400, &left_ms));
+    assert_int_equal(left_ms, 1000);
+    assert_true(ph_move_copy_time_left(&copy, 5400, &left_ms));
+    assert_true(left_ms > 5000);
+}
+
+/* Does the only copy of n1 wait for a later step to fill its window? */
+static bool has_more_to_send(struct fake_cluster *c)
+{
+    const struct ph_transfer *move = half(c, 0)->moves.first;
+    return move && move->copy && ph_move_copy_may_send(move->copy, move->copy->length) &&
+           move->copy->answered;
+}
+
+/* The pieces under way are lost with the session, so their answers are not waited for. */
+static void copy_ends_with_its_session(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = begin("migration=hot", id);
+    c->ballast = (size_t)8 << 20;
+    c->pipes[0][2].stream_ms = 20;
+    struct ph_op *move = fc_pin(c, 0, id, "n3");
+    for (unsigned ms = 0; ms < 1000 && !has_more_to_send(c); ms++)
+        fc_run(c, 1);
+    assert_true(has_more_to_send(c));
+    fc_break(c, 0, 2);
+    fc_run(c, 5);
+    const struct fake_record *aborted = fake_last(fc_hub(c, 0), "move_aborted", id);
+    assert_true(aborted && strstr(aborted->text, "was cut off"));
+    assert_int_equal(fc_wait(c, move, 10000), 0);
+    end(c, id, 2, 0);
 }
 
 /* Several copies go at once, and yet no step of the source sends much more than two pieces. */
@@ -534,6 +582,8 @@ int main(void)
         cmocka_unit_test(time_left_follows_the_pace_of_the_copy),
         cmocka_unit_test(copy_fills_a_long_line),
         cmocka_unit_test(window_opens_only_where_it_helps),
+        cmocka_unit_test(time_left_grows_while_no_answer_comes),
+        cmocka_unit_test(copy_ends_with_its_session),
         cmocka_unit_test(pieces_of_copies_come_in_small_frames),
         cmocka_unit_test(what_is_small_or_not_wanted_is_not_copied),
         cmocka_unit_test(copy_of_an_instance_before_is_not_used),
