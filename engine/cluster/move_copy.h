@@ -17,7 +17,7 @@ struct ph_precopy {
     uint32_t unanswered;  /* source: number of unanswered pieces */
     uint32_t answered;    /* source: number of answered pieces */
     uint64_t trip_ms;     /* source: the round trip of the first piece */
-    uint64_t lap_ms;      /* source: the pace, as the time that the last eight answers took */
+    uint64_t lap_ms;      /* source: the pace, as the time of the last lap of eight answers */
     uint64_t lap_began_ms;
 };
 

@@ -220,6 +220,28 @@ static void copy_fills_a_long_line(void **state)
     end(c, id, 2, 0);
 }
 
+/* Together they fill the line, with no more pieces under way than one alone would have. */
+static void copies_share_their_window(void **state)
+{
+    (void)state;
+    uint32_t most = 0;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    fc_start(c, 0, "w-[1..2]");
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "w-[1..2]", "n1", PH_MOVE_COLD), 1000), 0);
+    c->ballast = (size_t)6 << 20;
+    c->pipes[0][1].stream_ms = 40;
+    struct ph_op *move = fc_pin(c, 0, "w-[1..2]", "n2");
+    for (unsigned ms = 0; ms < 2000 && !ph_op_is_done(move); ms++, fc_run(c, 1)) {
+        uint32_t pieces = 0;
+        for (const struct ph_transfer *at = half(c, 0)->moves.first; at; at = at->next)
+            pieces += at->copy ? at->copy->unanswered : 0;
+        most = pieces > most ? pieces : most;
+    }
+    assert_int_equal(fc_wait(c, move, 0), 0);
+    assert_int_equal(most, 8);
+    fc_destroy(c);
+}
+
 /* A copy of 100 pieces to come. Its first answer took `trip_ms`, and 39 more `piece_ms` each. */
 static struct ph_precopy paced(uint64_t trip_ms, uint64_t piece_ms)
 {
@@ -581,6 +603,7 @@ int main(void)
         cmocka_unit_test(only_changed_blocks_go_in_the_end),
         cmocka_unit_test(time_left_follows_the_pace_of_the_copy),
         cmocka_unit_test(copy_fills_a_long_line),
+        cmocka_unit_test(copies_share_their_window),
         cmocka_unit_test(window_opens_only_where_it_helps),
         cmocka_unit_test(time_left_grows_while_no_answer_comes),
         cmocka_unit_test(copy_ends_with_its_session),
