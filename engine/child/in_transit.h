@@ -5,8 +5,8 @@
  * by then. So the workers count the bytes as they are written, and begin no save once the limit is
  * passed. They report that (ph_kind_crowded), and the hub orders the save again when there is room.
  *
- * The hub sets the total anew with each order, so an error does not last. That makes it a hint, and
- * all accesses relaxed.
+ * The hub sets the total anew before it orders saves, so an error does not last. That makes it a
+ * hint, and all accesses relaxed.
  */
 #ifndef PH_ENGINE_CHILD_IN_TRANSIT_H
 #define PH_ENGINE_CHILD_IN_TRANSIT_H
@@ -33,10 +33,14 @@ static inline uint64_t ph_in_transit_writing(const struct ph_in_transit *transit
     return atomic_load_explicit(&transit->writing, memory_order_relaxed) * PH_IN_TRANSIT_UNIT;
 }
 
-/* Before it orders a save: the bytes that were reported, and are still in transit. */
-static inline void ph_in_transit_set(struct ph_in_transit *transit, uint64_t bytes)
+/* Before it orders a save: the bytes that were reported, and are still in transit. The limit is
+ * passed at the latest when `room` more bytes have been written. */
+static inline void ph_in_transit_set(struct ph_in_transit *transit, uint64_t bytes, uint64_t room)
 {
-    uint64_t total = (bytes + ph_in_transit_writing(transit)) / PH_IN_TRANSIT_UNIT;
+    uint64_t total = bytes + ph_in_transit_writing(transit);
+    if (room < PH_IN_TRANSIT_MAX && total < PH_IN_TRANSIT_MAX - room)
+        total = PH_IN_TRANSIT_MAX - room;
+    total /= PH_IN_TRANSIT_UNIT;
     if (atomic_load_explicit(&transit->total, memory_order_relaxed) != total)
         atomic_store_explicit(&transit->total, total, memory_order_relaxed);
 }

@@ -18,6 +18,7 @@
 #include "engine/cluster/directory.h"
 #include "engine/cluster/loaded_modules.h"
 #include "engine/cluster/members.h"
+#include "engine/cluster/move_pacing.h"
 #include "engine/cluster/move_window.h"
 #include "engine/cluster/origin.h"
 #include "engine/cluster/quorum.h"
@@ -162,11 +163,13 @@ struct ph_member {
     uint32_t flush_session; /* in which it was asked; the request may be lost with that */
     bool asked_flush;       /* it has answered the flush */
 
-    /* By move.c: */
+    /* By move.c, moves.c: */
     struct ph_flow sent, received;
+    uint32_t losses; /* how often it left the view */
 
-    /* By move_budget.c, move_window.c: */
+    /* By move_budget.c, move_pacing.c, move_window.c: */
     uint64_t roomy_until; /* before that step of the hub its link has room for moves */
+    struct ph_move_pacing pacing;
     struct ph_move_window window;
     struct ph_retry_window retries;
 
@@ -182,9 +185,6 @@ struct ph_member {
     /* By move_target.c: the text of the last `child_moved` from it, and the size in that. */
     char arrival[PH_NAME_MAX + 40];
     uint64_t arrival_bytes;
-
-    /* By moves.c: */
-    uint32_t losses; /* how often it left the view */
 
     /* By origin.c: */
     struct ph_origin origin;

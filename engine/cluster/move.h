@@ -28,11 +28,10 @@
  *   moves.c        moves in doubt, queue for the budget, the command `migrations`
  *   move.c         list of moves, records of answers
  *   move_budget.c  when a move may begin; move_pause.c: when after a failed one
- *   move_window.c  how many one target gets at a time
+ *   move_window.c  how many one target gets at a time; move_pacing.c: how fast its link is fed
  *   move_time.c    longer time-outs for a child that needs them
  *   move_batch.c   one request for many children, both sides
- *   move_source.c  the source; move_answers.c: what it makes of the answers
- *   move_request.c its requests as records
+ *   move_source.c  the source; move_request.c: its requests; move_answers.c: their answers
  *   move_target.c  the target
  *   move_copy.c    copies of large states, both sides
  */
@@ -65,7 +64,7 @@ enum ph_move_phase {
 struct ph_transfer {
     struct ph_hub_timer deadline; /* deadline of the current phase */
     struct ph_transfer *next, *before;
-    struct cds_list_head queued; /* in cluster->moves.ready or cluster->moves.refused */
+    struct cds_list_head queued; /* in cluster->moves.ready, .pacer.parked or .refused */
     struct ph_entry *entry;      /* NULL: the move has ended */
     struct ph_move_batch *batch; /* source: the batch that has its last request, or NULL */
     struct ph_move_place place;  /* its place there, or in the batch that the target got */
@@ -106,7 +105,7 @@ struct ph_transfer {
     bool late;              /* canceled during the save: resumed once it is saved */
     bool unsaved;           /* the child has failed to save */
     bool too_large;         /* it does not fit a frame */
-    bool ready;             /* prepared, waits in cluster->moves.ready */
+    bool ready;             /* prepared, waits in cluster->moves.ready or is parked */
     bool crowded;           /* a worker had no room for its state, see in_transit.h */
     bool counted, again;    /* counted in moves.saving; in the target's `retries` */
     bool confirmed;         /* the target has confirmed that the child ran there */
@@ -148,6 +147,7 @@ bool ph_move_may_be_large(const struct ph_child *); /* does its state count agai
 bool ph_moves_may_save(const struct ph_hub *);
 struct ph_transfer *ph_moves_next_ready(const struct ph_hub *); /* NULL: none may be saved now */
 void ph_move_note_saved(struct ph_hub *, struct ph_transfer *);
+void ph_move_uncount(struct ph_hub *, struct ph_transfer *, uint64_t bytes); /* its save is over */
 void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes); /* its share of that */
 
 /* ---- move_budget.c --------------------------------------------------------------------------- */

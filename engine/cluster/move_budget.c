@@ -137,7 +137,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         cluster->moves.hold_ms = cluster->moves.join_hold_ms;
     else if (!is_view_known(hub, target) || is_returning(hub, target))
         cluster->moves.hold_ms = hub->now_ms + cluster->heartbeat_ms;
-    else if (!ph_move_fits_windows(hub, entry, target))
+    else if (!ph_move_fits_windows(hub, entry, target) || ph_pacing_holds(hub, entry, target))
         cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
              tell_reason(hub, entry, target))

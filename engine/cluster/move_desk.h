@@ -13,6 +13,7 @@
 #include "engine/base/histogram.h"
 #include "engine/cluster/arrivals.h"
 #include "engine/cluster/leave_order.h"
+#include "engine/cluster/move_pacing.h"
 #include "engine/cluster/retention.h"
 
 struct ph_move_batch;
@@ -43,6 +44,7 @@ struct ph_move_desk {
     uint64_t copies_bytes;  /* of copies that were received before their children */
     uint64_t retry_save_ms; /* until then no crowded move passes the estimate */
     uint64_t attached_from; /* PH_ATTACHED_FROM_BYTES, but for tests */
+    struct ph_pacer pacer;
 
     /* When the next move may begin. */
     struct ph_fifo waiting; /* entries that wait for that */

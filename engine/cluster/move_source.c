@@ -161,7 +161,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     move->waits = ph_super_would_wait(ph_entry_child(entry));
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
     hub->cluster->moves.saving += move->counted;
-    ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes);
+    ph_pacing_order(hub, move);
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
     if (move->patient)
         ph_move_arm(hub, move, ph_move_time_to_save_ms(hub, entry), save_late);
@@ -278,6 +278,8 @@ void ph_moves_work_ready(struct ph_hub *hub)
     unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
     while (left-- && (move = ph_moves_next_ready(hub))) {
         ph_entries_prefetch_ready(&hub->cluster->moves.ready);
+        if (ph_pacing_parks(hub, move))
+            continue;
         if (move->crowded)
             hub->cluster->moves.retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;
         cds_list_del_init(&move->queued);
@@ -491,8 +493,8 @@ void ph_move_crowded(struct ph_hub *hub, struct ph_child *child)
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     if (!goes_on(hub, move))
         return;
-    hub->cluster->moves.saving -= move->counted;
-    move->counted = move->idle = move->unready = false;
+    ph_move_uncount(hub, move, 0);
+    move->idle = move->unready = false;
     move->ready = move->crowded = true;
     move->phase = PH_MOVE_PREPARING;
     ph_move_disarm(hub, move);

@@ -43,12 +43,23 @@ static void link_send_attached(void *context, uint64_t peer, struct ph_text *fra
 }
 
 /* All that is held counts, as if it were for this peer. */
+static uint64_t less_held(const struct ph_host *host, uint64_t room)
+{
+    return room > host->held.bytes ? room - host->held.bytes : 0;
+}
+
 static uint64_t link_room(void *context, uint64_t peer)
 {
-    struct ph_host *host = context;
+    const struct ph_host *host = context;
     const struct ph_links_port_binding *links = &host->node->links;
-    uint64_t room = links->port->room(links->context, peer);
-    return room > host->held.bytes ? room - host->held.bytes : 0;
+    return less_held(host, links->port->room(links->context, peer));
+}
+
+static uint64_t link_headroom(void *context, uint64_t peer)
+{
+    const struct ph_host *host = context;
+    const struct ph_links_port_binding *links = &host->node->links;
+    return less_held(host, links->port->headroom(links->context, peer));
 }
 
 static uint64_t link_backlog(void *context, uint64_t peer)
@@ -76,6 +87,7 @@ static void link_call(void *context, const char *name, const char *endpoint)
 const struct ph_link_port ph_host_link_port = {
     .send = link_send,
     .room = link_room,
+    .headroom = link_headroom,
     .backlog = link_backlog,
     .reset = link_reset,
     .send_attached = link_send_attached,

@@ -95,13 +95,27 @@ static void port_send_attached(void *context, uint64_t peer, const char *hub, st
     wake(context);
 }
 
+static uint64_t less_pending(const struct known_peer *known, uint64_t room)
+{
+    return room > known->pending_bytes ? room - known->pending_bytes : 0;
+}
+
 static uint64_t port_room(void *context, uint64_t peer)
 {
     struct ph_links *links = context;
     pthread_mutex_lock(&links->lock);
     const struct known_peer *known = ph_links_find_locked(links, peer);
-    uint64_t room = known ? known->room : 0;
-    room = known && room > known->pending_bytes ? room - known->pending_bytes : 0;
+    uint64_t room = known ? less_pending(known, known->room) : 0;
+    pthread_mutex_unlock(&links->lock);
+    return room;
+}
+
+static uint64_t port_headroom(void *context, uint64_t peer)
+{
+    struct ph_links *links = context;
+    pthread_mutex_lock(&links->lock);
+    const struct known_peer *known = ph_links_find_locked(links, peer);
+    uint64_t room = known ? less_pending(known, known->headroom) : 0;
     pthread_mutex_unlock(&links->lock);
     return room;
 }
@@ -137,6 +151,7 @@ static void port_call(void *context, const char *name, const char *endpoint)
 const struct ph_links_port ph_links_port_calls = {
     .send = port_send,
     .room = port_room,
+    .headroom = port_headroom,
     .backlog = port_backlog,
     .reset = port_reset,
     .queue = port_queue,

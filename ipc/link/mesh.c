@@ -138,6 +138,12 @@ uint64_t ph_mesh_room(const struct ph_mesh *mesh, uint64_t peer)
     return !link || link->broken || link->parted ? 0 : ph_mesh_stream_room(mesh, &link->out);
 }
 
+uint64_t ph_mesh_headroom(const struct ph_mesh *mesh, uint64_t peer)
+{
+    const struct ph_mesh_link *link = ph_mesh_link_by_number(mesh, peer);
+    return !link || link->broken || link->parted ? 0 : ph_mesh_stream_headroom(&link->out);
+}
+
 /* ---- The end of sessions -------------------------------------------------------------------- */
 
 void ph_mesh_reset(struct ph_mesh *mesh, uint64_t peer, uint64_t now_ms)

@@ -141,6 +141,12 @@ uint64_t ph_mesh_stream_room(const struct ph_mesh *mesh, const struct ph_mesh_ou
         room, least(room_beside(mesh, out, out->queued_bytes - out->mail_bytes), PH_ROOM_FLOODED));
 }
 
+uint64_t ph_mesh_stream_headroom(const struct ph_mesh_out *out)
+{
+    uint64_t enough = out->window + out->window * PH_MESH_HEADROOM_MS / (out->rtt_ms + 1);
+    return enough > out->queued_bytes ? enough - out->queued_bytes : 0;
+}
+
 static void transmit_sent(struct ph_mesh *mesh, struct ph_mesh_link *link,
                           struct ph_mesh_sent *sent)
 {

@@ -154,3 +154,15 @@ on n1 "migrate big-1 to n4 wait=no"
 eventually 20 has_time_left
 link n4 heal
 on n1 "wait migrating = 0 timeout=${patience}s"
+
+rule "on a slow link only a few children are paused, and the others run until it is their turn"
+start_behind n5 --hub default:migration=hot
+settled n1 n2 n3 n4 n5
+on n1 "start slow-[1..24] module=blob args=1M" "migrate slow-* to n1"
+settled n1 n2 n3 n4 n5
+link n5 "throttle 2000000"
+on n1 "migrate slow-* to n5 wait=no" "wait count(where id =~ slow and node = n5 and state = running) >= 1 timeout=${patience}s"
+paused=$(ask n1 migrations 'sum(m["to"] == "n5" and m["phase"] == "sent" for m in v)')
+((paused >= 1 && paused <= 8)) || fail "$paused states are on their way"
+link n5 heal
+on n1 "wait migrating = 0 timeout=${patience}s"

@@ -207,7 +207,7 @@ static void save_needs_room_for_its_state(void **state)
     struct diary *diary = *state;
     struct contract_stage *stage = diary->stage;
     diary->probe.save = save_two_units;
-    ph_in_transit_set(&stage->host.in_transit, PH_IN_TRANSIT_MAX - PH_IN_TRANSIT_UNIT);
+    ph_in_transit_set(&stage->host.in_transit, PH_IN_TRANSIT_MAX - PH_IN_TRANSIT_UNIT, UINT64_MAX);
     for (unsigned life = 0; life < 2; life++) {
         contract_start(stage);
         contract_order(stage, PH_ORDER_SAVE);

@@ -12,6 +12,7 @@
 #include "engine/base/extras.h"
 
 enum { LATENCY_MS = 1, HEARTBEAT_MS = 500, DEAD_AFTER_MS = 3000, LEASE_MS = 2500 };
+enum { HEADROOM_MS = 100 };
 
 /* ---- Events that steps post ---------------------------------------------------------------- */
 
@@ -135,11 +136,24 @@ static struct fc_pipe *pipe_to(struct fc_node *node, uint64_t peer)
     return NULL;
 }
 
+static uint64_t bytes_of(const struct fc_frame *frame)
+{
+    return frame->class == PH_LINK_HEARTBEAT ? 0 : frame->text.length + frame->attachment.length;
+}
+
+/* The frame is carried when those before it have arrived. */
+static void wait_in_line(const struct fc_pipe *pipe, struct fc_frame *frame)
+{
+    for (const struct fc_frame *at = pipe->first; at; at = at->next)
+        frame->due_ms = at->due_ms > frame->due_ms ? at->due_ms : frame->due_ms;
+    frame->due_ms += bytes_of(frame) / pipe->rate;
+}
+
 static void put_frame(struct fake_cluster *cluster, struct fc_pipe *pipe, enum ph_link_class class,
                       struct ph_text *text, const struct ph_loan *attachment)
 {
     struct fc_frame *frame = ph_alloc(sizeof *frame), **before = pipe->last;
-    bool overtakes = class == PH_LINK_HEARTBEAT && pipe->stream_ms;
+    bool overtakes = class == PH_LINK_HEARTBEAT && (pipe->stream_ms || pipe->rate);
     frame->session = pipe->session;
     frame->due_ms =
         cluster->now_ms + LATENCY_MS + pipe->late_ms + (overtakes ? 0 : pipe->stream_ms);
@@ -148,6 +162,8 @@ static void put_frame(struct fake_cluster *cluster, struct fc_pipe *pipe, enum p
     *text = (struct ph_text)PH_TEXT_INIT;
     if (attachment)
         ph_text_append(&frame->attachment, attachment->text.data, attachment->text.length);
+    if (pipe->rate && !overtakes)
+        wait_in_line(pipe, frame);
     if (overtakes)
         for (before = &pipe->first; *before && (*before)->due_ms <= frame->due_ms;)
             before = &(*before)->next;
@@ -203,6 +219,19 @@ static uint64_t port_room(void *context, uint64_t peer)
     return pipe->behind ? PH_ROOM_BEHIND : pipe->flood ? PH_ROOM_FLOODED : UINT64_MAX;
 }
 
+static uint64_t port_headroom(void *context, uint64_t peer)
+{
+    const struct fc_pipe *pipe = pipe_to(context, peer);
+    if (!pipe || pipe->flood)
+        return 0;
+    if (!pipe->rate)
+        return UINT64_MAX;
+    uint64_t enough = (uint64_t)pipe->rate * HEADROOM_MS, queued = 0;
+    for (const struct fc_frame *at = pipe->first; at; at = at->next)
+        queued += bytes_of(at);
+    return enough > queued ? enough - queued : 0;
+}
+
 static uint64_t port_backlog(void *context, uint64_t peer)
 {
     const struct fc_pipe *pipe = pipe_to(context, peer);
@@ -226,6 +255,7 @@ static void port_reset(void *context, uint64_t peer)
 static const struct ph_link_port link_port = {
     .send = port_send,
     .room = port_room,
+    .headroom = port_headroom,
     .backlog = port_backlog,
     .reset = port_reset,
     .send_attached = port_send_attached,

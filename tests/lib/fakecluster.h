@@ -45,9 +45,8 @@ struct fc_node {
     const char *fails;                   /* id that cannot be started here; NULL: none … */
     bool fails_all;                      /* … but all */
     bool starves, loads_not;             /* none can be forked / load a state; no look finds it */
-    bool hangs;                          /* looks and hooks are not answered */
+    bool mute, hangs;                    /* children read no messages; looks and hooks hang */
     size_t looks;                        /* how many there were */
-    bool mute;                           /* children read no messages */
     uint64_t paused_ms, slice_ms; /* until then it is stopped; with slice_max: does no slice */
     bool slow, crowded; /* starts are not answered; other states take all room from the next save */
     bool lingers;       /* children that are to stop or be killed do not end */
@@ -78,6 +77,7 @@ struct fc_pipe {
     uint64_t peer, session; /* of the sender's end; 0: it has none */
     uint64_t late_ms;       /* on top of the usual millisecond, … */
     uint64_t stream_ms; /* … and what streams are late on top of that: heartbeats overtake them */
+    uint32_t rate;      /* bytes a millisecond, with heartbeats beside them; 0: no limit */
     uint32_t flood;     /* bytes of mail on its link; its room is PH_ROOM_FLOODED then */
     bool linked;        /* a new session begins when there is none */
     bool cut, behind;   /* behind: its room is PH_ROOM_BEHIND */

@@ -175,15 +175,33 @@ static void stop_child(const struct fc_node *node, struct ph_child *child)
     report(child, PH_EVENT_CHILD_DOWN);
 }
 
-/* As if another state had been reported just before, which fills the room. */
-static void crowd(struct fc_node *node, struct ph_child *child)
+static void turn_away(struct ph_child *child)
 {
     struct ph_exit *exit = ph_alloc(sizeof *exit);
     exit->value = PH_SAVE_CROWDED;
+    report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
+}
+
+/* As if another state had been reported just before, which fills the room. */
+static void crowd(struct fc_node *node, struct ph_child *child)
+{
     node->crowded = false;
     node->fake.hub.cluster->moves.bytes += PH_IN_TRANSIT_MAX;
     node->fake.hub.cluster->moves.state_bytes = PH_IN_TRANSIT_MAX;
-    report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
+    turn_away(child);
+}
+
+/* Counts the state as a worker does. */
+static bool has_room_for(struct fc_node *node, const struct ph_order *order)
+{
+    struct ph_in_transit *transit = &node->fake.hub.child_host.in_transit;
+    if (!node->cluster->ballast || order->forced || order->text.data)
+        return true;
+    if (ph_in_transit_is_full(transit))
+        return false;
+    ph_in_transit_add(transit, 0, node->cluster->ballast);
+    ph_in_transit_written(transit, node->cluster->ballast);
+    return true;
 }
 
 static void copy(struct fc_node *node, struct ph_child *child, uint64_t from)
@@ -281,6 +299,8 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
             defer(node, child);
         else if (node->crowded && !order->forced)
             crowd(node, child);
+        else if (!has_room_for(node, order))
+            turn_away(child);
         else if (node->save_fails)
             fail_to_save(node, child);
         else

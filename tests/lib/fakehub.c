@@ -100,6 +100,7 @@ static void port_reset(void *context, uint64_t peer)
 static const struct ph_link_port link_port = {
     .send = port_send,
     .room = port_room,
+    .headroom = port_room,
     .reset = port_reset,
 };
 

@@ -410,6 +410,17 @@ static uint64_t link_room(void *context, uint64_t peer)
     return ph_mesh_room(hub->node->mesh, peer) * (uint64_t)(16 << 20) / most;
 }
 
+/* The states of a world are too small to fill a line. So in a paced one it is full at times. */
+static uint64_t link_headroom(void *context, uint64_t peer)
+{
+    enum { TURN_US = 40000 };
+    struct sim_hub *hub = context;
+    const struct sim *sim = hub->node->sim;
+    if (!sim->config.paced)
+        return UINT64_MAX;
+    return ph_mix(sim->now_us / TURN_US, peer) % 3 ? 0 : ph_mesh_headroom(hub->node->mesh, peer);
+}
+
 static void link_reset(void *context, uint64_t peer)
 {
     struct sim_hub *hub = context;
@@ -420,6 +431,7 @@ static void link_reset(void *context, uint64_t peer)
 const struct ph_link_port sim_link_port = {
     .send = link_send,
     .room = link_room,
+    .headroom = link_headroom,
     .reset = link_reset,
     .send_attached = link_send_attached,
 };

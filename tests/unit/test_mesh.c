@@ -444,6 +444,31 @@ static void slow_line_has_little_room(void **state)
     sim_destroy(net);
 }
 
+/* A sender that heeds the headroom fills a line of any rate and length, with about 0.3 s of work
+ * under way. On the slowest one the first window alone takes that long. */
+static void headroom_fills_the_line_without_a_long_queue(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t bytes_per_ms, delay_ms, most;
+    } lines[] = {{100, 1, 70}, {4000, 1, 45}, {4000, 30, 45}, {20000, 10, 45}};
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    for (unsigned i = 0; i < PH_COUNT_OF(lines); i++) {
+        struct sim_net *net = numbered_cluster(2, 17, inboxes);
+        uint32_t sent = 0; /* each is 10 ms of work */
+        net->bytes_per_ms = lines[i].bytes_per_ms;
+        net->delay_ms = lines[i].delay_ms;
+        for (int ms = 0; ms < 5000; ms += 5) {
+            if (ph_mesh_headroom(net->nodes[0].mesh, sim_peer(net, 0, "n1")))
+                numbered_send(net, 0, 1, sent++, 10 * (size_t)lines[i].bytes_per_ms);
+            sim_run(net, 5);
+        }
+        assert_in_range(inboxes[1].streams, 420, 500);
+        assert_in_range(sent - inboxes[1].streams, 10, lines[i].most);
+        sim_destroy(net);
+    }
+}
+
 /* The rounds in which a window grows do not wait for delayed acknowledgements. */
 static void small_window_opens_quickly(void **state)
 {
@@ -732,6 +757,7 @@ int main(void)
         cmocka_unit_test(unused_window_begins_anew),
         cmocka_unit_test(heartbeats_pass_on_slow_lines),
         cmocka_unit_test(slow_line_has_little_room),
+        cmocka_unit_test(headroom_fills_the_line_without_a_long_queue),
         cmocka_unit_test(small_window_opens_quickly),
         cmocka_unit_test(window_grows_again_on_a_longer_way),
         cmocka_unit_test(new_connection_ends_the_time_out),

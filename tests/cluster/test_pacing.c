@@ -1,0 +1,192 @@
+/* Mass moves of large states over a slow link: see move_pacing.h. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "engine/base/base.h"
+#include "engine/cluster/move.h"
+
+enum { SOURCE, TARGET, OTHER };
+enum { STATE_MS = 50, RATE = 1000, STATE_BYTES = STATE_MS * RATE };
+
+static struct ph_move_desk *desk(struct fake_cluster *c)
+{
+    return &fc_hub(c, SOURCE)->hub.cluster->moves;
+}
+
+/* The children run on the source, which has saved none yet. Its link to the target is slow. */
+static struct fake_cluster *create(unsigned nodes, const char *options, const char *ids)
+{
+    struct fake_cluster *c = fc_create_settled(nodes, options);
+    fc_start(c, SOURCE, ids);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, ids, "n1"), 1000), 0);
+    fc_settle(c);
+    assert_in_range(desk(c)->state_bytes, 0, 100);
+    c->ballast = STATE_BYTES;
+    c->pipes[SOURCE][TARGET].rate = RATE;
+    return c;
+}
+
+static unsigned count_paused(struct fake_cluster *c)
+{
+    unsigned count = 0;
+    for (const struct ph_transfer *move = desk(c)->first; move; move = move->next)
+        count += move->phase == PH_MOVE_SAVING || move->phase == PH_MOVE_SENT;
+    return count;
+}
+
+/* Also the first ones, whose size is not known. The link is never idle, though. */
+static void children_run_until_the_link_has_time(void **state)
+{
+    (void)state;
+    static const char *const modes[] = {"migration=cold", "migration=hot"};
+    for (unsigned i = 0; i < PH_COUNT_OF(modes); i++) {
+        struct fake_cluster *c = create(2, modes[i], "a-[1..100]");
+        struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..100]", "n2");
+        for (unsigned ms = 0; !ph_op_is_done(pin); ms += 10) {
+            assert_in_range(ms, 0, 105 * STATE_MS);
+            fc_run(c, 10);
+            assert_in_range(count_paused(c), 0, 4);
+        }
+        assert_int_equal(fc_local(c, TARGET), 100);
+        assert_int_equal(desk(c)->aborts, 0);
+        fc_destroy(c);
+    }
+}
+
+/* All states together take five seconds. */
+static void message_waits_behind_few_states(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..100] there");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "there", "n2"), 1000), 0);
+    (void)fc_pin(c, SOURCE, "a-[1..100]", "n2");
+    for (unsigned i = 1; i <= 10; i++) {
+        fc_send(c, SOURCE, "there", "hello");
+        fc_run(c, 5 * (uint64_t)STATE_MS);
+        assert_int_equal(fc_heard(c, "there", "hello"), i);
+    }
+    fc_destroy(c);
+}
+
+/* The moves that are parked for the slow target were ready first. */
+static void other_target_does_not_wait(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "migration=hot", "a-[1..60] b-[1..60]");
+    (void)fc_pin(c, SOURCE, "a-[1..60]", "n2");
+    fc_run(c, 100);
+    assert_false(cds_list_empty(&desk(c)->pacer.parked));
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-[1..60]", "n3"), 50), 0);
+    assert_in_range(count_paused(c), 1, 4);
+    fc_destroy(c);
+}
+
+/* None of them is stopped for a target that is gone. */
+static void parked_children_outlive_their_target(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot", "a-[1..60]");
+    size_t starts = c->nodes[SOURCE]->starts;
+    (void)fc_pin(c, SOURCE, "a-[1..60]", "n2");
+    fc_run(c, 20);
+    fc_kill(c, TARGET, false);
+    fc_run(c, 5000);
+    fc_settle(c);
+    assert_int_equal(fc_local(c, SOURCE), 60);
+    assert_in_range(c->nodes[SOURCE]->starts - starts, 1, 4);
+    assert_false(ph_wheel_is_armed(&desk(c)->pacer.look.timer));
+    fc_destroy(c);
+}
+
+/* It is expected to fill all the headroom, but never ends. */
+static void stuck_save_holds_others_only_briefly(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "first stuck next");
+    c->ballast = 4 * (size_t)STATE_BYTES;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "first", "n2"), 1000), 0);
+    c->nodes[SOURCE]->lazy = "stuck";
+    (void)fc_pin(c, SOURCE, "stuck", "n2");
+    fc_run(c, 1);
+    struct ph_op *pin = fc_pin(c, SOURCE, "next", "n2");
+    fc_run(c, 50);
+    assert_int_equal(count_paused(c), 1);
+    assert_int_equal(fc_wait(c, pin, 400), 0);
+    fc_destroy(c);
+}
+
+/* Each state is expected to fill the headroom, but is far smaller. */
+static void link_is_asked_again_when_a_save_has_ended(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "first a-[1..20]");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "first", "n2"), 1000), 0);
+    desk(c)->state_bytes = PH_IN_TRANSIT_MAX / 2;
+    c->pipes[SOURCE][TARGET].rate = 2 * STATE_BYTES;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..20]", "n2"), 10), 0);
+    fc_destroy(c);
+}
+
+/* The link never has headroom. */
+static void moves_go_on_amid_a_flood(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..20]");
+    c->pipes[SOURCE][TARGET].flood = 1024 * 1024;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..20]", "n2"), 25 * (uint64_t)STATE_MS), 0);
+    fc_destroy(c);
+}
+
+/* For module children that is after a quarter of shutdown.timeout. The link has stalled. */
+static void node_that_leaves_does_not_wait_to_the_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "shutdown.timeout=4s migration=hot", "a-[1..40]");
+    (void)fc_leave(c, SOURCE);
+    fc_run(c, 100);
+    c->pipes[SOURCE][TARGET].rate = 1;
+    fc_run(c, 800);
+    assert_in_range(count_paused(c), 1, 4);
+    fc_run(c, 200);
+    assert_int_equal(count_paused(c), desk(c)->out);
+    fc_destroy(c);
+}
+
+/* They may need all of its time to end. */
+static void node_that_leaves_paces_no_processes(void **state)
+{
+    (void)state;
+    struct ph_op *op;
+    struct fake_cluster *c = create(2, "", "a-[1..40]");
+    struct ph_event *event = fake_event(fc_hub(c, SOURCE), PH_EVENT_START, &op);
+    event->start.ids = fake_ids("a-[1..40]");
+    event->start.spec = ph_spec_create();
+    event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
+    assert_int_equal(ph_spec_add_arg(event->start.spec, "server", NULL), 0);
+    fake_submit(fc_hub(c, SOURCE), event);
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+    (void)fc_leave(c, SOURCE);
+    fc_run(c, 100);
+    assert_in_range(count_paused(c), 37, 40);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(children_run_until_the_link_has_time),
+        cmocka_unit_test(message_waits_behind_few_states),
+        cmocka_unit_test(other_target_does_not_wait),
+        cmocka_unit_test(parked_children_outlive_their_target),
+        cmocka_unit_test(stuck_save_holds_others_only_briefly),
+        cmocka_unit_test(link_is_asked_again_when_a_save_has_ended),
+        cmocka_unit_test(moves_go_on_amid_a_flood),
+        cmocka_unit_test(node_that_leaves_does_not_wait_to_the_end),
+        cmocka_unit_test(node_that_leaves_paces_no_processes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
