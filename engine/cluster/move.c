@@ -101,15 +101,6 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
     move->reserved = bytes;
 }
 
-void ph_move_uncount(struct ph_hub *hub, struct ph_transfer *move, uint64_t bytes)
-{
-    if (!move->counted)
-        return;
-    move->counted = false;
-    hub->cluster->moves.saving--;
-    ph_pacing_saved(hub, move, bytes);
-}
-
 static void evict_oldest(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -157,7 +148,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = move->entry;
     *(move->incoming ? &cluster->moves.in : &cluster->moves.out) -= 1;
-    ph_move_uncount(hub, move, 0);
+    cluster->moves.saving -= move->counted;
+    ph_pacing_saved(hub, move, 0);
     ph_move_reserve(hub, move, 0);
     ph_move_copy_drop(move);
     cds_list_del_init(&move->queued);
@@ -286,11 +278,13 @@ void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
     cluster->moves.retry_save_ms = 0;
     if (!move->counted)
         return;
+    move->counted = false;
     cluster->moves.saved++;
+    cluster->moves.saving--;
     /* The estimate follows growth at once and falls slowly, so that it errs on the safe side. */
     cluster->moves.state_bytes =
         bytes > cluster->moves.state_bytes ? bytes : (cluster->moves.state_bytes * 7 + bytes) / 8;
-    ph_move_uncount(hub, move, bytes);
+    ph_pacing_sized(hub, cluster->members[move->member]);
 }
 
 /* It takes half of the room at most, so that one slow process does not stop all other moves. */

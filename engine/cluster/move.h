@@ -108,6 +108,7 @@ struct ph_transfer {
     bool ready;             /* prepared, waits in cluster->moves.ready or is parked */
     bool crowded;           /* a worker had no room for its state, see in_transit.h */
     bool counted, again;    /* counted in moves.saving; in the target's `retries` */
+    bool paced;             /* counted in the target's `pacing` */
     bool confirmed;         /* the target has confirmed that the child ran there */
     bool arrived;           /* the target has the child; its placement is still to come */
     bool seen;              /* source: the target has sent a row that is newer than the move */
@@ -147,7 +148,6 @@ bool ph_move_may_be_large(const struct ph_child *); /* does its state count agai
 bool ph_moves_may_save(const struct ph_hub *);
 struct ph_transfer *ph_moves_next_ready(const struct ph_hub *); /* NULL: none may be saved now */
 void ph_move_note_saved(struct ph_hub *, struct ph_transfer *);
-void ph_move_uncount(struct ph_hub *, struct ph_transfer *, uint64_t bytes); /* its save is over */
 void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes); /* its share of that */
 
 /* ---- move_budget.c --------------------------------------------------------------------------- */

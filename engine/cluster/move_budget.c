@@ -24,13 +24,23 @@ bool ph_moves_are_below_limit(const struct ph_hub *hub)
     return out < hub->options.move_in_flight || (hurries(hub) && out < PH_JOB_MOVES);
 }
 
+static bool may_save(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
+{
+    if (!ph_move_may_be_large(ph_entry_child(entry)))
+        return true;
+    if (!ph_pacing_holds(hub, entry, target))
+        return ph_moves_may_save(hub);
+    hub->cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
+    return false;
+}
+
 /* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
  * may catch up on 10 ms at most, so that it never starts a burst. */
 static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t rate = hub->options.move_rate;
-    if (!ph_moves_are_below_limit(hub) || (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
+    if (!ph_moves_are_below_limit(hub))
         return false;
     if (!rate || cluster->members[0]->info.overdue || hurries(hub) || ph_fit_is_down_here(child))
         return true;
@@ -137,10 +147,10 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         cluster->moves.hold_ms = cluster->moves.join_hold_ms;
     else if (!is_view_known(hub, target) || is_returning(hub, target))
         cluster->moves.hold_ms = hub->now_ms + cluster->heartbeat_ms;
-    else if (!ph_move_fits_windows(hub, entry, target) || ph_pacing_holds(hub, entry, target))
+    else if (!ph_move_fits_windows(hub, entry, target))
         cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
-    else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
-             tell_reason(hub, entry, target))
+    else if (has_room(hub, target) && may_save(hub, entry, target) &&
+             has_slot(hub, ph_entry_child(entry)) && tell_reason(hub, entry, target))
         return true;
     if (ph_pin_is_to(ph_entry_pin(entry), target->info.name_hash))
         wait_in_front(cluster, entry);

@@ -5,40 +5,58 @@
 
 enum {
     SAVE_COUNTS_MS = 100,
+    SIZE_COUNTS_MS = 1000,
+    BLIND_GUESS_BYTES = 1024 * 1024,
+    SHARE = 4,   /* of a full link: the part of its rate. It still drains with three such hubs */
     LOOK_MS = 5, /* between two looks at the link of a held target, which has work for far longer */
 };
 
+static bool is_process(const struct ph_entry *entry)
+{
+    return !ph_child_spec_rcu(ph_entry_child(entry))->module;
+}
+
 /* What is still here when the time of a leave is up loses its state, and a process may need all of
- * that time to end. */
+ * that time to end. After the deadline of a drain nothing waits. */
 static bool is_exempt(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    const struct ph_cluster *cluster = hub->cluster;
-    return cluster->members[0]->leaving && (hub->now_ms >= cluster->moves.hurry_ms ||
-                                            !ph_child_spec_rcu(ph_entry_child(entry))->module);
+    const struct ph_member *self = hub->cluster->members[0];
+    return self->info.overdue ||
+           (self->leaving && (hub->now_ms >= hub->cluster->moves.hurry_ms || is_process(entry)));
 }
 
-/* The link is asked once in a step, since frames leave only at its end. */
-static uint64_t headroom_of(const struct ph_hub *hub, struct ph_member *target)
+/* The headroom of the link, or else the share of states. If they have filled it themselves, it has
+ * headroom again before their debt is paid. It is asked once in a step, since frames leave only at
+ * its end. */
+static uint64_t room_of(const struct ph_hub *hub, struct ph_member *target)
 {
-    const struct ph_move_desk *desk = &hub->cluster->moves;
     struct ph_move_pacing *pacing = &target->pacing;
     if (pacing->known_until > hub->snapshot.steps)
-        return pacing->headroom;
-    uint64_t link = hub->ports.link->headroom(hub->ports.context, target->info.peer);
-    uint64_t own = desk->pacer.from_bytes > desk->bytes ? desk->pacer.from_bytes - desk->bytes : 0;
+        return pacing->room;
+    struct ph_link_pace link = hub->ports.link->pace(hub->ports.context, target->info.peer);
+    uint64_t paid =
+        link.headroom ? pacing->debt : (hub->now_ms - pacing->debt_ms) * link.rate / SHARE;
+    pacing->debt -= paid < pacing->debt ? paid : pacing->debt;
+    if (paid || link.headroom)
+        pacing->debt_ms = hub->now_ms;
     pacing->known_until = hub->snapshot.steps + 1;
-    pacing->headroom = link > own ? link : own;
-    return pacing->headroom;
+    pacing->room = link.headroom || pacing->debt ? link.headroom : link.rate * LOOK_MS;
+    return pacing->room;
 }
 
-/* A state of any size may go while some headroom is left. */
+static uint32_t saves_of(const struct ph_hub *hub, const struct ph_move_pacing *pacing)
+{
+    return hub->now_ms < pacing->ordered_ms + SAVE_COUNTS_MS ? pacing->ordered : 0;
+}
+
+/* A state of any size may go while some room is left. */
 static bool has_room(const struct ph_hub *hub, struct ph_member *target)
 {
     struct ph_move_pacing *pacing = &target->pacing;
-    if (hub->now_ms >= pacing->ordered_ms + SAVE_COUNTS_MS)
-        pacing->ordered = 0;
-    uint64_t coming = pacing->unsent + pacing->ordered * hub->cluster->moves.state_bytes;
-    return coming < headroom_of(hub, target);
+    uint64_t guess = hub->cluster->moves.state_bytes;
+    if (pacing->blind && guess < BLIND_GUESS_BYTES)
+        guess = BLIND_GUESS_BYTES;
+    return pacing->unsent + saves_of(hub, pacing) * guess < room_of(hub, target);
 }
 
 /* The moves of targets that are still held will be parked again, in the same order. */
@@ -49,20 +67,24 @@ static void unpark(struct ph_move_desk *desk)
     desk->hold_ms = 0;
 }
 
-/* On a node that leaves, any parked move may have become exempt. */
+/* A target is held no longer than something waits, since it may be gone for good. On a node that
+ * leaves or is overdue, any parked move may have become exempt. */
 static void look(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool holds = false, eased = cluster->members[0]->leaving;
+    struct ph_move_desk *desk = &cluster->moves;
+    bool waits = !cds_list_empty(&desk->pacer.parked) || ph_move_desk_has_queue(desk);
+    bool holds = false, eased = cluster->members[0]->leaving || cluster->members[0]->info.overdue;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *target = cluster->members[slot];
         if (!target->pacing.held)
             continue;
-        target->pacing.held = !has_room(hub, target);
-        *(target->pacing.held ? &holds : &eased) = true;
+        target->pacing.held = waits && !has_room(hub, target);
+        holds |= target->pacing.held;
+        eased |= !target->pacing.held;
     }
     if (eased || !holds)
-        unpark(&cluster->moves);
+        unpark(desk);
     if (holds)
         ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + LOOK_MS);
 }
@@ -71,16 +93,16 @@ void ph_pacer_init(struct ph_pacer *pacer)
 {
     CDS_INIT_LIST_HEAD(&pacer->parked);
     pacer->look.fire = look;
-    pacer->from_bytes = PH_PACED_FROM_BYTES;
 }
 
 /* Small states are paced well enough by the target's window, see move_window.h. */
 bool ph_pacing_holds(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
 {
     struct ph_move_desk *desk = &hub->cluster->moves;
-    if (desk->state_bytes < PH_IN_TRANSIT_UNIT || !ph_move_may_be_large(ph_entry_child(entry)) ||
-        is_exempt(hub, entry))
+    bool blind = hub->now_ms >= target->pacing.sized_ms + SIZE_COUNTS_MS && is_process(entry);
+    if ((!blind && desk->state_bytes < PH_IN_TRANSIT_UNIT) || is_exempt(hub, entry))
         return false;
+    target->pacing.blind |= blind;
     target->pacing.held = target->pacing.held || !has_room(hub, target);
     if (target->pacing.held && !ph_wheel_is_armed(&desk->pacer.look.timer))
         ph_wheel_add(&hub->wheel, &desk->pacer.look.timer, hub->now_ms + LOOK_MS);
@@ -107,20 +129,32 @@ static void tell_workers(struct ph_hub *hub, uint64_t room)
     ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes, room);
 }
 
-void ph_pacing_order(struct ph_hub *hub, const struct ph_transfer *move)
+/* The last save after a copy is not paced. But the workers would refuse it for the first one. */
+void ph_pacing_order(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_member *target = hub->cluster->members[move->member];
-    if (!move->counted)
+    if (move->counted || move->reserved)
+        tell_workers(hub, is_exempt(hub, move->entry) ? UINT64_MAX : room_of(hub, target));
+    move->paced = move->counted;
+    if (!move->paced)
         return;
-    target->pacing.ordered++;
+    target->pacing.ordered = saves_of(hub, &target->pacing) + 1;
     target->pacing.ordered_ms = hub->now_ms;
-    tell_workers(hub, is_exempt(hub, move->entry) ? UINT64_MAX : headroom_of(hub, target));
 }
 
-void ph_pacing_saved(struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes)
+void ph_pacing_sized(struct ph_hub *hub, struct ph_member *target)
 {
+    target->pacing.sized_ms = hub->now_ms;
+    target->pacing.blind = false;
+}
+
+void ph_pacing_saved(struct ph_hub *hub, struct ph_transfer *move, uint64_t bytes)
+{
+    if (!move->paced)
+        return;
     struct ph_member *target = hub->cluster->members[move->member];
     struct ph_move_pacing *pacing = &target->pacing;
+    move->paced = false;
     pacing->ordered -= pacing->ordered > 0;
     pacing->unsent += bytes;
     if (pacing->held && has_room(hub, target)) {

@@ -480,6 +480,7 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     move->bytes = state->length;
     ph_move_note_saved(hub, move);
+    ph_pacing_saved(hub, move, move->bytes);
     ph_move_disarm(hub, move);
     if (!goes_on(hub, move))
         return;
@@ -493,8 +494,9 @@ void ph_move_crowded(struct ph_hub *hub, struct ph_child *child)
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     if (!goes_on(hub, move))
         return;
-    ph_move_uncount(hub, move, 0);
-    move->idle = move->unready = false;
+    hub->cluster->moves.saving -= move->counted;
+    ph_pacing_saved(hub, move, 0);
+    move->counted = move->idle = move->unready = false;
     move->ready = move->crowded = true;
     move->phase = PH_MOVE_PREPARING;
     ph_move_disarm(hub, move);
@@ -534,6 +536,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     move->bytes = move->state.text.length;
     ph_move_note_saved(hub, move);
     move->bytes = ph_move_sent_bytes(hub, move);
+    ph_pacing_saved(hub, move, move->bytes);
     ph_move_disarm(hub, move);
     ph_move_reserve(hub, move, move->state.text.length);
     move->phase = PH_MOVE_SENT;

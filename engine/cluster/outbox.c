@@ -37,7 +37,7 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
         else if (batches[i].batch->count) /* most are empty, and not worth a call */
             ph_member_flush(hub, member, batches[i].type, batches[i].batch);
     }
-    member->pacing.unsent = 0;
+    ph_pacing_flushed(&member->pacing);
     ph_sync_acknowledge(hub, member);
     if (messages)
         ph_congestion_sent(hub, member, mail_bytes, messages);

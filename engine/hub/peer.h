@@ -23,6 +23,12 @@ enum ph_peer_end {
     PH_PEER_LOST,     /* the session was interrupted: it may come back as a new peer */
 };
 
+/* How much the link to a peer takes without a long queue. All 0: the peer is gone. */
+struct ph_link_pace {
+    uint64_t headroom; /* bytes until it has work for 100 ms beyond what is in flight */
+    uint64_t rate;     /* bytes a millisecond; a guess, which is good while there is no headroom */
+};
+
 /* What a hub knows of a peer. */
 struct ph_peer {
     uint64_t number;

@@ -74,7 +74,7 @@ struct ph_loan;
 struct ph_link_port {
     void (*send)(void *context, uint64_t peer, enum ph_link_class, struct ph_text *frame);
     uint64_t (*room)(void *context, uint64_t peer);
-    uint64_t (*headroom)(void *context, uint64_t peer);
+    struct ph_link_pace (*pace)(void *context, uint64_t peer);
     void (*reset)(void *context, uint64_t peer);
     void (*send_attached)(void *context, uint64_t peer, struct ph_text *frame, struct ph_loan *);
     /* See link_port.h. These may be NULL. */

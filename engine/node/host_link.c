@@ -55,11 +55,13 @@ static uint64_t link_room(void *context, uint64_t peer)
     return less_held(host, links->port->room(links->context, peer));
 }
 
-static uint64_t link_headroom(void *context, uint64_t peer)
+static struct ph_link_pace link_pace(void *context, uint64_t peer)
 {
     const struct ph_host *host = context;
     const struct ph_links_port_binding *links = &host->node->links;
-    return less_held(host, links->port->headroom(links->context, peer));
+    struct ph_link_pace pace = links->port->pace(links->context, peer);
+    pace.headroom = less_held(host, pace.headroom);
+    return pace;
 }
 
 static uint64_t link_backlog(void *context, uint64_t peer)
@@ -87,7 +89,7 @@ static void link_call(void *context, const char *name, const char *endpoint)
 const struct ph_link_port ph_host_link_port = {
     .send = link_send,
     .room = link_room,
-    .headroom = link_headroom,
+    .pace = link_pace,
     .backlog = link_backlog,
     .reset = link_reset,
     .send_attached = link_send_attached,

@@ -106,7 +106,7 @@ static void mesh_peer_up(void *context, const struct ph_peer *peer)
     links->peers[links->peer_count++] = (struct known_peer){
         .peer = *peer,
         .room = ph_mesh_room(links->mesh, peer->number),
-        .headroom = ph_mesh_headroom(links->mesh, peer->number),
+        .pace = ph_mesh_pace(links->mesh, peer->number),
     };
     pthread_mutex_unlock(&links->lock);
     send_keys(links, peer->number);
@@ -199,7 +199,7 @@ static const struct ph_mesh_port mesh_port = {
 static void note_room_locked(struct ph_links *links, struct known_peer *known, bool all)
 {
     known->room = ph_mesh_room(links->mesh, known->peer.number);
-    known->headroom = ph_mesh_headroom(links->mesh, known->peer.number);
+    known->pace = ph_mesh_pace(links->mesh, known->peer.number);
     if (all || ph_links_is_full(known))
         ph_mesh_stats(links->mesh, known->peer.number, &known->stats);
 }

@@ -36,8 +36,8 @@ struct command {
 /* What other threads can read about a peer. */
 struct known_peer {
     struct ph_peer peer;
-    uint64_t room, headroom;
-    uint64_t pending_bytes; /* in the queue of commands, not in the mesh yet */
+    uint64_t room, pending_bytes; /* pending: in the queue of commands, not in the mesh yet */
+    struct ph_link_pace pace;
     struct ph_mesh_stats stats;
 };
 

@@ -110,14 +110,16 @@ static uint64_t port_room(void *context, uint64_t peer)
     return room;
 }
 
-static uint64_t port_headroom(void *context, uint64_t peer)
+static struct ph_link_pace port_pace(void *context, uint64_t peer)
 {
     struct ph_links *links = context;
     pthread_mutex_lock(&links->lock);
     const struct known_peer *known = ph_links_find_locked(links, peer);
-    uint64_t room = known ? less_pending(known, known->headroom) : 0;
+    struct ph_link_pace pace = {0};
+    if (known)
+        pace = (struct ph_link_pace){less_pending(known, known->pace.headroom), known->pace.rate};
     pthread_mutex_unlock(&links->lock);
-    return room;
+    return pace;
 }
 
 /* The figures of a link that has room may be old, but then its queue is short. */
@@ -151,7 +153,7 @@ static void port_call(void *context, const char *name, const char *endpoint)
 const struct ph_links_port ph_links_port_calls = {
     .send = port_send,
     .room = port_room,
-    .headroom = port_headroom,
+    .pace = port_pace,
     .backlog = port_backlog,
     .reset = port_reset,
     .queue = port_queue,

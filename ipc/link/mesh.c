@@ -138,10 +138,12 @@ uint64_t ph_mesh_room(const struct ph_mesh *mesh, uint64_t peer)
     return !link || link->broken || link->parted ? 0 : ph_mesh_stream_room(mesh, &link->out);
 }
 
-uint64_t ph_mesh_headroom(const struct ph_mesh *mesh, uint64_t peer)
+struct ph_link_pace ph_mesh_pace(const struct ph_mesh *mesh, uint64_t peer)
 {
     const struct ph_mesh_link *link = ph_mesh_link_by_number(mesh, peer);
-    return !link || link->broken || link->parted ? 0 : ph_mesh_stream_headroom(&link->out);
+    if (!link || link->broken || link->parted)
+        return (struct ph_link_pace){0};
+    return ph_mesh_stream_pace(&link->out);
 }
 
 /* ---- The end of sessions -------------------------------------------------------------------- */

@@ -17,8 +17,8 @@
  * flight, and one incomplete message and its attachment. Each of these has at most
  * `message_bytes_max`, and takes memory only as its bytes arrive.
  *
- * Only for one thread at a time. The port may only call ph_mesh_send, and ask for room or headroom.
- * Text and bytes that it is given are borrowed until it returns.
+ * Only for one thread at a time. The port may call ph_mesh_send, ph_mesh_room and ph_mesh_pace,
+ * and nothing else. Text and bytes that it is given are borrowed until it returns.
  */
 #ifndef PH_IPC_LINK_MESH_H
 #define PH_IPC_LINK_MESH_H
@@ -146,8 +146,8 @@ void ph_mesh_send_attached(struct ph_mesh *, uint64_t peer, const char *hub, str
  * PH_ROOM_BEHIND when about 2 s of work are queued. Mail that has left less than PH_ROOM_FLOODED
  * for 2 s no longer takes that much. */
 uint64_t ph_mesh_room(const struct ph_mesh *, uint64_t peer);
-/* See ph_links_port.headroom. The rate of a line is taken to be its window in each round trip. */
-uint64_t ph_mesh_headroom(const struct ph_mesh *, uint64_t peer);
+/* The rate of a line is taken to be its window in each round trip. */
+struct ph_link_pace ph_mesh_pace(const struct ph_mesh *, uint64_t peer);
 void ph_mesh_reset(struct ph_mesh *, uint64_t peer, uint64_t now_ms);
 
 /* Leaves: accepts no new peers, and sends each peer a goodbye once it has acknowledged everything

@@ -32,7 +32,7 @@ enum {
     PH_MESH_DELAY_MS = 100,    /* a round trip with more than twice this delay shrinks the window */
     PH_MESH_UNUSED_MS = 1000,  /* a window that is not used for so long begins anew */
     PH_MESH_BACKLOG_MS = 2000, /* see ph_mesh_room */
-    PH_MESH_HEADROOM_MS = 100, /* see ph_mesh_headroom */
+    PH_MESH_HEADROOM_MS = 100, /* see ph_link_pace */
     PH_MESH_ACK_FRAMES = 64,   /* received frames that are acknowledged without delay */
     PH_MESH_FIRST_WINDOW = 32 * 1024, /* takes a second at 256 kbit/s */
     PH_MESH_FRAME_LEAST = 4 * 1024,   /* frames of the smallest window, which has two */

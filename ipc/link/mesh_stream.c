@@ -141,10 +141,11 @@ uint64_t ph_mesh_stream_room(const struct ph_mesh *mesh, const struct ph_mesh_ou
         room, least(room_beside(mesh, out, out->queued_bytes - out->mail_bytes), PH_ROOM_FLOODED));
 }
 
-uint64_t ph_mesh_stream_headroom(const struct ph_mesh_out *out)
+struct ph_link_pace ph_mesh_stream_pace(const struct ph_mesh_out *out)
 {
-    uint64_t enough = out->window + out->window * PH_MESH_HEADROOM_MS / (out->rtt_ms + 1);
-    return enough > out->queued_bytes ? enough - out->queued_bytes : 0;
+    uint64_t rate = out->window / (out->rtt_ms + 1) + 1;
+    uint64_t enough = out->window + rate * PH_MESH_HEADROOM_MS;
+    return (struct ph_link_pace){enough - least(enough, out->queued_bytes), rate};
 }
 
 static void transmit_sent(struct ph_mesh *mesh, struct ph_mesh_link *link,

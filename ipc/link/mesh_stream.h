@@ -56,7 +56,7 @@ void ph_mesh_stream_queue(struct ph_mesh *, struct ph_mesh_link *, const char *h
 void ph_mesh_stream_queue_attached(struct ph_mesh *, struct ph_mesh_link *, const char *hub,
                                    struct ph_text *bytes, struct ph_loan *);
 uint64_t ph_mesh_stream_room(const struct ph_mesh *, const struct ph_mesh_out *); /* see mesh.h */
-uint64_t ph_mesh_stream_headroom(const struct ph_mesh_out *);
+struct ph_link_pace ph_mesh_stream_pace(const struct ph_mesh_out *);
 /* Frames and acknowledgements were lost with the last connection. The next tick sends them again,
  * since the time-out may have grown to seconds meanwhile. */
 void ph_mesh_stream_reconnected(struct ph_mesh *, struct ph_mesh_link *);

@@ -131,13 +131,59 @@ static void link_is_asked_again_when_a_save_has_ended(void **state)
     fc_destroy(c);
 }
 
-/* The link never has headroom. */
-static void moves_go_on_amid_a_flood(void **state)
+/* The link never has headroom, and each answer takes long. States get a quarter of its rate. */
+static void moves_have_a_share_amid_a_flood(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create(2, "", "a-[1..20]");
+    struct fake_cluster *c = create(2, "", "a-[1..100]");
     c->pipes[SOURCE][TARGET].flood = 1024 * 1024;
-    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..20]", "n2"), 25 * (uint64_t)STATE_MS), 0);
+    c->pipes[TARGET][SOURCE].stream_ms = 1000;
+    (void)fc_pin(c, SOURCE, "a-[1..100]", "n2");
+    fc_run(c, 40 * 4 * (uint64_t)STATE_MS);
+    assert_in_range(fc_local(c, TARGET), 38, 42);
+    fc_destroy(c);
+}
+
+/* Its first save has used up the room of the workers, and the last one is no longer a copy. */
+static void copy_ends_after_handover_was_switched_off(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot hot.precopy=1K", "a");
+    c->ballast = 20 * (size_t)STATE_BYTES;
+    struct ph_op *pin = fc_pin(c, SOURCE, "a", "n2");
+    fc_run(c, 100);
+    assert_int_equal(desk(c)->first->phase, PH_MOVE_COPYING);
+    fc_hub(c, SOURCE)->hub.options.hot_handover = false;
+    assert_int_equal(fc_wait(c, pin, 2000), 0);
+    fc_destroy(c);
+}
+
+/* No worker can refuse their saves. */
+static void few_processes_are_asked_before_a_size_is_known(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..40]");
+    fc_replace_by_programs(c, SOURCE, "a-[1..40]");
+    c->nodes[SOURCE]->busy = true;
+    fc_run(c, 1000);
+    (void)fc_pin(c, SOURCE, "a-[1..40]", "n2");
+    fc_run(c, 50);
+    assert_int_equal(count_paused(c), 1);
+    fc_run(c, 1000);
+    assert_in_range(count_paused(c), 9, 11);
+    fc_destroy(c);
+}
+
+/* The operator has said how long it may take. */
+static void overdue_drain_is_not_paced(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..40]");
+    (void)fc_drain_within(c, SOURCE, "n1", 300);
+    fc_run(c, 250);
+    assert_in_range(count_paused(c), 1, 4);
+    fc_run(c, 100);
+    assert_in_range(count_paused(c), 30, 40);
     fc_destroy(c);
 }
 
@@ -160,15 +206,8 @@ static void node_that_leaves_does_not_wait_to_the_end(void **state)
 static void node_that_leaves_paces_no_processes(void **state)
 {
     (void)state;
-    struct ph_op *op;
     struct fake_cluster *c = create(2, "", "a-[1..40]");
-    struct ph_event *event = fake_event(fc_hub(c, SOURCE), PH_EVENT_START, &op);
-    event->start.ids = fake_ids("a-[1..40]");
-    event->start.spec = ph_spec_create();
-    event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
-    assert_int_equal(ph_spec_add_arg(event->start.spec, "server", NULL), 0);
-    fake_submit(fc_hub(c, SOURCE), event);
-    assert_int_equal(fc_wait(c, op, 1000), 0);
+    fc_replace_by_programs(c, SOURCE, "a-[1..40]");
     (void)fc_leave(c, SOURCE);
     fc_run(c, 100);
     assert_in_range(count_paused(c), 37, 40);
@@ -184,7 +223,10 @@ int main(void)
         cmocka_unit_test(parked_children_outlive_their_target),
         cmocka_unit_test(stuck_save_holds_others_only_briefly),
         cmocka_unit_test(link_is_asked_again_when_a_save_has_ended),
-        cmocka_unit_test(moves_go_on_amid_a_flood),
+        cmocka_unit_test(moves_have_a_share_amid_a_flood),
+        cmocka_unit_test(copy_ends_after_handover_was_switched_off),
+        cmocka_unit_test(few_processes_are_asked_before_a_size_is_known),
+        cmocka_unit_test(overdue_drain_is_not_paced),
         cmocka_unit_test(node_that_leaves_does_not_wait_to_the_end),
         cmocka_unit_test(node_that_leaves_paces_no_processes),
     };

@@ -108,26 +108,13 @@ static void two_sources_do_not_flood_one_target(void **state)
     }
 }
 
-/* Makes the children processes. */
-static void replace_by_programs(struct fake_cluster *c, const char *ids)
-{
-    struct ph_op *op;
-    struct ph_event *event = fake_event(fc_hub(c, SOURCE), PH_EVENT_START, &op);
-    event->start.ids = fake_ids(ids);
-    event->start.spec = ph_spec_create();
-    event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
-    assert_int_equal(ph_spec_add_arg(event->start.spec, "server", NULL), 0);
-    fake_submit(fc_hub(c, SOURCE), event);
-    assert_int_equal(fc_wait(c, op, 1000), 0);
-}
-
 /* Processes come up side by side, however long each one takes. */
 static void only_an_alter_hook_lines_processes_up(void **state)
 {
     (void)state;
     for (unsigned hook = 0; hook < 2; hook++) {
         struct fake_cluster *c = create(2, "", "a-[1..200]");
-        replace_by_programs(c, "a-[1..200]");
+        fc_replace_by_programs(c, SOURCE, "a-[1..200]");
         if (hook)
             add_alter_hook(c);
         fc_pin(c, SOURCE, "a-[1..200]", "n2");
@@ -247,7 +234,7 @@ static void node_that_leaves_lines_no_processes_up(void **state)
 {
     (void)state;
     struct fake_cluster *c = create(2, "migration=hot", "a-[1..200]");
-    replace_by_programs(c, "a-[1..200]");
+    fc_replace_by_programs(c, SOURCE, "a-[1..200]");
     add_alter_hook(c);
     fc_leave(c, SOURCE);
     fc_run(c, 500);
@@ -279,7 +266,7 @@ static void processes_that_were_late_try_again_in_turn(void **state)
     for (unsigned hot = 0; hot < 2; hot++) {
         double used_ms[80 + 1] = {0};
         struct fake_cluster *c = create(2, hot ? "migration=hot" : "", "a-[1..80]");
-        replace_by_programs(c, "a-[1..80]");
+        fc_replace_by_programs(c, SOURCE, "a-[1..80]");
         fc_pin(c, SOURCE, "a-[1..80]", "n2");
         for (unsigned ms = 0; ms < 65000; ms += 50) {
             fc_run(c, 50);
@@ -372,7 +359,7 @@ static void other_sources_do_not_line_up_slow_processes(void **state)
     struct fake_cluster *c = create(3, "", "s-[1..60] b-[1..24]");
     char id[16];
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-[1..24]", "n3"), 1000), 0);
-    replace_by_programs(c, "s-[1..60]");
+    fc_replace_by_programs(c, SOURCE, "s-[1..60]");
     add_alter_hook(c);
     fc_pin(c, SOURCE, "s-[1..60]", "n2");
     for (unsigned i = 1; i <= 24; i++) {

@@ -219,17 +219,15 @@ static uint64_t port_room(void *context, uint64_t peer)
     return pipe->behind ? PH_ROOM_BEHIND : pipe->flood ? PH_ROOM_FLOODED : UINT64_MAX;
 }
 
-static uint64_t port_headroom(void *context, uint64_t peer)
+static struct ph_link_pace port_pace(void *context, uint64_t peer)
 {
     const struct fc_pipe *pipe = pipe_to(context, peer);
-    if (!pipe || pipe->flood)
-        return 0;
-    if (!pipe->rate)
-        return UINT64_MAX;
-    uint64_t enough = (uint64_t)pipe->rate * HEADROOM_MS, queued = 0;
+    if (!pipe || !pipe->rate)
+        return (struct ph_link_pace){.headroom = pipe ? UINT64_MAX : 0};
+    uint64_t enough = (uint64_t)pipe->rate * HEADROOM_MS, queued = pipe->flood;
     for (const struct fc_frame *at = pipe->first; at; at = at->next)
         queued += bytes_of(at);
-    return enough > queued ? enough - queued : 0;
+    return (struct ph_link_pace){enough > queued ? enough - queued : 0, pipe->rate};
 }
 
 static uint64_t port_backlog(void *context, uint64_t peer)
@@ -255,7 +253,7 @@ static void port_reset(void *context, uint64_t peer)
 static const struct ph_link_port link_port = {
     .send = port_send,
     .room = port_room,
-    .headroom = port_headroom,
+    .pace = port_pace,
     .backlog = port_backlog,
     .reset = port_reset,
     .send_attached = port_send_attached,

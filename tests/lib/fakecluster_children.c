@@ -454,3 +454,15 @@ const struct ph_kind *fc_kind_of(const struct ph_spec *spec)
         return &loaded_kind;
     return has_args(spec, "module") ? &module_kind : &kid_kind;
 }
+
+void fc_replace_by_programs(struct fake_cluster *cluster, unsigned node, const char *ids)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(cluster, node), PH_EVENT_START, &op);
+    event->start.ids = fake_ids(ids);
+    event->start.spec = ph_spec_create();
+    event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
+    assert_int_equal(ph_spec_add_arg(event->start.spec, "server", NULL), 0);
+    fake_submit(fc_hub(cluster, node), event);
+    assert_int_equal(fc_wait(cluster, op, 1000), 0);
+}

@@ -22,4 +22,8 @@ struct fc_kid {
 extern const struct ph_exec_port fc_exec_port; /* its context is the node */
 const struct ph_kind *fc_kind_of(const struct ph_spec *);
 
+struct fake_cluster;
+/* Children have the spec of a module. These get that of an OS process; waits until that is done. */
+void fc_replace_by_programs(struct fake_cluster *, unsigned node, const char *ids);
+
 #endif

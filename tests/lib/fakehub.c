@@ -91,6 +91,11 @@ static uint64_t port_room(void *context, uint64_t peer)
     return UINT64_MAX;
 }
 
+static struct ph_link_pace port_pace(void *context, uint64_t peer)
+{
+    return (struct ph_link_pace){.headroom = port_room(context, peer)};
+}
+
 static void port_reset(void *context, uint64_t peer)
 {
     (void)context;
@@ -100,7 +105,7 @@ static void port_reset(void *context, uint64_t peer)
 static const struct ph_link_port link_port = {
     .send = port_send,
     .room = port_room,
-    .headroom = port_room,
+    .pace = port_pace,
     .reset = port_reset,
 };
 

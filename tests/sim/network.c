@@ -411,14 +411,16 @@ static uint64_t link_room(void *context, uint64_t peer)
 }
 
 /* The states of a world are too small to fill a line. So in a paced one it is full at times. */
-static uint64_t link_headroom(void *context, uint64_t peer)
+static struct ph_link_pace link_pace(void *context, uint64_t peer)
 {
     enum { TURN_US = 40000 };
     struct sim_hub *hub = context;
     const struct sim *sim = hub->node->sim;
     if (!sim->config.paced)
-        return UINT64_MAX;
-    return ph_mix(sim->now_us / TURN_US, peer) % 3 ? 0 : ph_mesh_headroom(hub->node->mesh, peer);
+        return (struct ph_link_pace){.headroom = UINT64_MAX};
+    if (ph_mix(sim->now_us / TURN_US, peer) % 3)
+        return (struct ph_link_pace){.rate = 1};
+    return ph_mesh_pace(hub->node->mesh, peer);
 }
 
 static void link_reset(void *context, uint64_t peer)
@@ -431,7 +433,7 @@ static void link_reset(void *context, uint64_t peer)
 const struct ph_link_port sim_link_port = {
     .send = link_send,
     .room = link_room,
-    .headroom = link_headroom,
+    .pace = link_pace,
     .reset = link_reset,
     .send_attached = link_send_attached,
 };

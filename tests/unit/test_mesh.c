@@ -459,12 +459,14 @@ static void headroom_fills_the_line_without_a_long_queue(void **state)
         net->bytes_per_ms = lines[i].bytes_per_ms;
         net->delay_ms = lines[i].delay_ms;
         for (int ms = 0; ms < 5000; ms += 5) {
-            if (ph_mesh_headroom(net->nodes[0].mesh, sim_peer(net, 0, "n1")))
+            if (ph_mesh_pace(net->nodes[0].mesh, sim_peer(net, 0, "n1")).headroom)
                 numbered_send(net, 0, 1, sent++, 10 * (size_t)lines[i].bytes_per_ms);
             sim_run(net, 5);
         }
         assert_in_range(inboxes[1].streams, 420, 500);
         assert_in_range(sent - inboxes[1].streams, 10, lines[i].most);
+        assert_in_range(ph_mesh_pace(net->nodes[0].mesh, sim_peer(net, 0, "n1")).rate,
+                        lines[i].bytes_per_ms / 2, 2 * lines[i].bytes_per_ms);
         sim_destroy(net);
     }
 }
