@@ -22,11 +22,14 @@ void ph_move_copy_count_answer(struct ph_precopy *copy, uint64_t now_ms)
 {
     uint64_t since_ms = now_ms - copy->lap_began_ms;
     copy->unanswered -= copy->unanswered > 0;
+    copy->lap_bytes_since += copy->piece_bytes;
     if (copy->answered++ == 0)
         copy->trip_ms = since_ms < TRIP_MAX_MS ? since_ms : TRIP_MAX_MS;
     if (copy->answered % LAP_ANSWERS == 0) {
         copy->lap_ms = since_ms;
+        copy->lap_bytes = copy->lap_bytes_since;
         copy->lap_began_ms = now_ms;
+        copy->lap_bytes_since = 0;
     }
 }
 
@@ -50,10 +53,10 @@ bool ph_move_copy_time_left(const struct ph_precopy *copy, uint64_t now_ms, uint
 {
     if (copy->answered < 2 * LAP_ANSWERS)
         return false;
-    uint64_t unsent = (copy->length - copy->done + copy->piece_bytes - 1) / copy->piece_bytes;
     uint64_t since_ms = now_ms - copy->lap_began_ms;
     uint64_t lap_ms = since_ms > copy->lap_ms ? since_ms : copy->lap_ms;
-    *left_ms = lap_ms * (unsent + copy->unanswered) / LAP_ANSWERS;
+    *left_ms = lap_ms * (copy->length - copy->done) / copy->lap_bytes +
+               lap_ms * copy->unanswered / LAP_ANSWERS;
     return true;
 }
 

@@ -18,7 +18,8 @@ struct ph_precopy {
     uint32_t answered;    /* source: number of answered pieces */
     uint64_t trip_ms;     /* source: the round trip of the first piece */
     uint64_t lap_ms;      /* source: the pace, as the time of the last lap of eight answers */
-    uint64_t lap_began_ms;
+    uint64_t lap_bytes;   /* source: about so many were answered in that lap */
+    uint64_t lap_began_ms, lap_bytes_since;
 };
 
 enum { PH_MOVE_PIECE_MAX = 128 * PH_BLOCK_BYTES /* size of a piece of a copy */ };

@@ -44,13 +44,18 @@ static uint64_t room_of(const struct ph_hub *hub, struct ph_member *target)
     return pacing->room;
 }
 
+bool ph_pacing_has_room(const struct ph_hub *hub, struct ph_member *target)
+{
+    return target->pacing.unsent < room_of(hub, target);
+}
+
 static uint32_t saves_of(const struct ph_hub *hub, const struct ph_move_pacing *pacing)
 {
     return hub->now_ms < pacing->ordered_ms + SAVE_COUNTS_MS ? pacing->ordered : 0;
 }
 
 /* A state of any size may go while some room is left. */
-static bool has_room(const struct ph_hub *hub, struct ph_member *target)
+static bool may_save(const struct ph_hub *hub, struct ph_member *target)
 {
     struct ph_move_pacing *pacing = &target->pacing;
     uint64_t guess = hub->cluster->moves.state_bytes;
@@ -79,7 +84,7 @@ static void look(struct ph_hub *hub, struct ph_hub_timer *timer)
         struct ph_member *target = cluster->members[slot];
         if (!target->pacing.held)
             continue;
-        target->pacing.held = waits && !has_room(hub, target);
+        target->pacing.held = waits && !may_save(hub, target);
         holds |= target->pacing.held;
         eased |= !target->pacing.held;
     }
@@ -103,7 +108,7 @@ bool ph_pacing_holds(struct ph_hub *hub, const struct ph_entry *entry, struct ph
     if ((!blind && desk->state_bytes < PH_IN_TRANSIT_UNIT) || is_exempt(hub, entry))
         return false;
     target->pacing.blind |= blind;
-    target->pacing.held = target->pacing.held || !has_room(hub, target);
+    target->pacing.held = target->pacing.held || !may_save(hub, target);
     if (target->pacing.held && !ph_wheel_is_armed(&desk->pacer.look.timer))
         ph_wheel_add(&hub->wheel, &desk->pacer.look.timer, hub->now_ms + LOOK_MS);
     return target->pacing.held;
@@ -157,7 +162,7 @@ void ph_pacing_saved(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
     move->paced = false;
     pacing->ordered -= pacing->ordered > 0;
     pacing->unsent += bytes;
-    if (pacing->held && has_room(hub, target)) {
+    if (pacing->held && may_save(hub, target)) {
         pacing->held = false;
         unpark(&hub->cluster->moves);
     }

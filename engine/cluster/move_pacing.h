@@ -54,6 +54,9 @@ bool ph_pacing_holds(struct ph_hub *, const struct ph_entry *, struct ph_member 
 /* The same for a ready move, which is parked until then. */
 bool ph_pacing_parks(struct ph_hub *, struct ph_transfer *);
 
+/* Has its link room, or have states not used their share? For the pieces of a copy. */
+bool ph_pacing_has_room(const struct ph_hub *, struct ph_member *target);
+
 /* The child of a move is about to be saved: counts that, and tells the workers their room. */
 void ph_pacing_order(struct ph_hub *, struct ph_transfer *);
 /* The size of a state for that target is known. A process tells it before it has ended. */

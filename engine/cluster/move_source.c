@@ -31,7 +31,8 @@
 enum {
     TRUSTED_MS = 250, /* a target that has confirmed a move counts as alive for so long */
     /* The first piece of a copy is small and each answer doubles the size, so that short copies
-     * need no longer pause than necessary. The work for one piece stays below a millisecond. */
+     * need no longer pause than necessary. The work for one piece stays below a millisecond. While
+     * the link has no room each answer halves it, so that many copies make no long queue. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECE_LAST = PH_MOVE_PIECE_MAX / 2,
     SAVE_AWAITED_MS = 100, /* for a crowded move, before the next one is tried */
@@ -395,6 +396,7 @@ static void send_piece(struct ph_hub *hub, struct ph_transfer *move)
     ph_block_hashes_read(&copy->hashes, copy->bytes.data, copy->done, length);
     copy->done += length;
     copy->unanswered++;
+    hub->cluster->members[move->member]->pacing.unsent += length;
 }
 
 static void begin_copy(struct ph_hub *hub, struct ph_transfer *move, struct ph_text *bytes)
@@ -462,7 +464,10 @@ void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int cod
         return;
     }
     ph_move_copy_count_answer(copy, hub->now_ms);
-    copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
+    if (ph_pacing_has_room(hub, hub->cluster->members[move->member]))
+        copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
+    else
+        copy->piece_bytes /= copy->piece_bytes > PIECE_FIRST ? 2 : 1;
     go_on_copying(hub, move);
 }
 
@@ -480,7 +485,7 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     move->bytes = state->length;
     ph_move_note_saved(hub, move);
-    ph_pacing_saved(hub, move, move->bytes);
+    ph_pacing_saved(hub, move, 0);
     ph_move_disarm(hub, move);
     if (!goes_on(hub, move))
         return;

@@ -72,6 +72,23 @@ static void message_waits_behind_few_states(void **state)
     fc_destroy(c);
 }
 
+/* Two full pieces of each would be a queue of five seconds. The link is never idle, though. */
+static void message_waits_behind_few_pieces_of_copies(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot hot.precopy=1M", "a-[1..10] there");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "there", "n2"), 1000), 0);
+    c->ballast = 30 * (size_t)STATE_BYTES;
+    struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..10]", "n2");
+    for (unsigned i = 1; i <= 15; i++) {
+        fc_send(c, SOURCE, "there", "hello");
+        fc_run(c, 1000);
+        assert_int_equal(fc_heard(c, "there", "hello"), i);
+    }
+    assert_int_equal(fc_wait(c, pin, 1000), 0);
+    fc_destroy(c);
+}
+
 /* The moves that are parked for the slow target were ready first. */
 static void other_target_does_not_wait(void **state)
 {
@@ -219,6 +236,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(children_run_until_the_link_has_time),
         cmocka_unit_test(message_waits_behind_few_states),
+        cmocka_unit_test(message_waits_behind_few_pieces_of_copies),
         cmocka_unit_test(other_target_does_not_wait),
         cmocka_unit_test(parked_children_outlive_their_target),
         cmocka_unit_test(stuck_save_holds_others_only_briefly),
