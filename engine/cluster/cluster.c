@@ -172,7 +172,7 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
         /* Its hub began anew, and the hello that said so was refused for options it had then. */
         if (type == PH_FRAME_HEARTBEAT && (member->connected || member->left) &&
             from > member->info.generation)
-            ph_member_hello_later(member);
+            ph_member_hello_later(hub->cluster, member);
         return;
     }
     /* A Lamport clock: what this node writes from now on is later than all it has received. */
@@ -245,13 +245,15 @@ void ph_cluster_end_step(struct ph_hub *hub)
         ph_cluster_review(hub);
     if (ph_is_due(cluster, PH_DUE_PUBLISH))
         ph_cluster_publish(hub);
-    ph_cluster_send_hellos(hub);
+    if (ph_is_due(cluster, PH_DUE_HELLOS))
+        ph_cluster_send_hellos(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         ph_cluster_send_told(hub, cluster->members[slot]);
     ph_cluster_flush_full(hub);
     ph_parting_begin_grace(hub);
     ph_cluster_review_leave(hub);
-    ph_cluster_check_drains(hub);
+    if (ph_is_due(cluster, PH_DUE_DRAINS))
+        ph_cluster_check_drains(hub);
     if (!ph_cluster_has_work(hub))
         ph_cluster_tell_rest(hub);
     if (ph_is_due(cluster, PH_DUE_HEARTBEAT))

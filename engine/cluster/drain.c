@@ -144,10 +144,12 @@ static const char no_primary[] =
 void ph_cluster_check_drains(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
+    (void)ph_due_take(cluster, PH_DUE_DRAINS);
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (!member->drain)
             continue;
+        ph_due_at_end(cluster, PH_DUE_DRAINS);
         uint64_t placed = ph_directory_placed(cluster->directory, slot);
         if (!member->info.in_view) {
             end_drain(hub, member, PH_ECONNECTION,
@@ -245,6 +247,7 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         ph_wheel_cancel(&hub->wheel, &member->drain_deadline.timer);
     if (member && op && event->place.on) {
         member->drain = op;
+        ph_due_at_end(hub->cluster, PH_DUE_DRAINS);
         member->undrained = ph_directory_placed(hub->directory, member->slot);
         member->undrained_ms = 0;
         member->targets_ms = hub->now_ms;

@@ -18,6 +18,8 @@ enum ph_due {
     PH_DUE_REVIEW = 2,    /* members may have changed: reachability, silence, goodbyes */
     PH_DUE_PUBLISH = 4,   /* the published member list is outdated */
     PH_DUE_HEARTBEAT = 8, /* send a heartbeat now: a member waits for it, or must learn something */
+    PH_DUE_DRAINS = 16,   /* a request waits for a drain; it is checked after each step */
+    PH_DUE_HELLOS = 32,   /* some member has `hello_due` */
 };
 
 void ph_due_at_end(struct ph_cluster *, unsigned what); /* flags, at the end of this step */

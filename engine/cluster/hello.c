@@ -179,6 +179,7 @@ void ph_member_compare(struct ph_hub *hub, struct ph_member *member)
 void ph_cluster_send_hellos(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
+    (void)ph_due_take(cluster, PH_DUE_HELLOS);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (member->hello_due && member->info.peer)

@@ -262,7 +262,7 @@ static void connect_again(struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (member->info.peer && !member->connected && member->protocol >= PH_PROTOCOL_EXTRAS)
-            ph_member_hello_later(member);
+            ph_member_hello_later(hub->cluster, member);
     }
 }
 
@@ -273,7 +273,7 @@ static void spread(struct ph_hub *hub, const struct ph_member *from)
     for (uint16_t slot = 1; cluster && slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (member->info.peer && !member->connected)
-            ph_member_hello_later(member);
+            ph_member_hello_later(hub->cluster, member);
         else if (member->info.peer && member != from)
             ph_options_tell(hub, member, true);
     }
@@ -444,7 +444,7 @@ static void greet_if_agreed(struct ph_hub *hub, struct ph_member *member, bool s
     bool news = asks || shared->differs[member->slot];
     shared->differs[member->slot] = !same;
     if (same && news && !member->connected && shared->refused[member->slot] == member->info.peer)
-        ph_member_hello_later(member);
+        ph_member_hello_later(hub->cluster, member);
 }
 
 void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)

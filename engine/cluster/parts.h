@@ -8,6 +8,7 @@
 #ifndef PH_ENGINE_CLUSTER_PARTS_H
 #define PH_ENGINE_CLUSTER_PARTS_H
 
+#include "engine/cluster/due.h"
 #include "engine/cluster/state.h"
 
 /* A unique number for a request, call, send sequence or move of this node. */
@@ -83,9 +84,11 @@ static inline void ph_member_set_leaving(struct ph_member *member, bool leaving)
     member->leaving = leaving;
 }
 
-static inline void ph_member_hello_later(struct ph_member *member) /* at the end of the step */
+/* At the end of the step. */
+static inline void ph_member_hello_later(struct ph_cluster *cluster, struct ph_member *member)
 {
     member->hello_due = true;
+    ph_due_at_end(cluster, PH_DUE_HELLOS);
 }
 
 static inline void ph_member_disconnect(struct ph_member *member) /* until the next hello */

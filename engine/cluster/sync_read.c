@@ -207,7 +207,7 @@ static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, ui
     if (kind == PH_ROWS_DELTA && before <= member->sync.log_hi)
         return true; /* what is sent twice is as new as the known updates, or newer */
     ph_cluster_count_resync(hub->cluster);
-    ph_member_hello_later(member);
+    ph_member_hello_later(hub->cluster, member);
     return false;
 }
 

@@ -99,7 +99,7 @@ static void snapshot_ends_however_often_its_reader_says_hello(void **state)
     send_half_a_snapshot(c);
     for (unsigned frames = 2; member_at(c, READER)->sync.log_round; frames++) {
         assert_true(frames <= CHILDREN / PH_SERIES_SENT);
-        ph_member_hello_later(member_at(c, READER));
+        ph_member_hello_later(fc_hub(c, READER)->hub.cluster, member_at(c, READER));
         fc_run(c, 600);
         let_pass(c, 1);
     }
