@@ -7,8 +7,8 @@ enum {
     SAVE_COUNTS_MS = 100,
     SIZE_COUNTS_MS = 1000,
     BLIND_GUESS_BYTES = 1024 * 1024,
-    SHARE = 4,   /* of a full link: the part of its rate. It still drains with three such hubs */
-    LOOK_MS = 5, /* between two looks at the link of a held target, which has work for far longer */
+    SHARE = 4, /* of a full link: the part of its rate. It still drains with three such hubs */
+    CREDIT_MS = 2000, /* so long a share that is not used is kept */
 };
 
 static bool is_process(const struct ph_entry *entry)
@@ -25,8 +25,18 @@ static bool is_exempt(const struct ph_hub *hub, const struct ph_entry *entry)
            (self->leaving && (hub->now_ms >= hub->cluster->moves.hurry_ms || is_process(entry)));
 }
 
+static void add_credit(struct ph_move_pacing *pacing, uint64_t rate, uint64_t now_ms)
+{
+    int64_t earned = (int64_t)((now_ms - pacing->credit_ms) * rate / SHARE);
+    int64_t most = (int64_t)(CREDIT_MS * rate / SHARE);
+    if (!earned)
+        return;
+    pacing->credit = pacing->credit + earned < most ? pacing->credit + earned : most;
+    pacing->credit_ms = now_ms;
+}
+
 /* The headroom of the link, or else the share of states. If they have filled it themselves, it has
- * headroom again before their debt is paid. It is asked once in a step, since frames leave only at
+ * headroom again before they have credit. It is asked once in a step, since frames leave only at
  * its end. */
 static uint64_t room_of(const struct ph_hub *hub, struct ph_member *target)
 {
@@ -34,19 +44,15 @@ static uint64_t room_of(const struct ph_hub *hub, struct ph_member *target)
     if (pacing->known_until > hub->snapshot.steps)
         return pacing->room;
     struct ph_link_pace link = hub->ports.link->pace(hub->ports.context, target->info.peer);
-    uint64_t paid =
-        link.headroom ? pacing->debt : (hub->now_ms - pacing->debt_ms) * link.rate / SHARE;
-    pacing->debt -= paid < pacing->debt ? paid : pacing->debt;
-    if (paid || link.headroom)
-        pacing->debt_ms = hub->now_ms;
+    if (link.headroom) {
+        pacing->credit = 0;
+        pacing->credit_ms = hub->now_ms;
+    } else {
+        add_credit(pacing, link.rate, hub->now_ms);
+    }
     pacing->known_until = hub->snapshot.steps + 1;
-    pacing->room = link.headroom || pacing->debt ? link.headroom : link.rate * LOOK_MS;
+    pacing->room = pacing->credit > 0 ? (uint64_t)pacing->credit : link.headroom;
     return pacing->room;
-}
-
-bool ph_pacing_has_room(const struct ph_hub *hub, struct ph_member *target)
-{
-    return target->pacing.unsent < room_of(hub, target);
 }
 
 static uint32_t saves_of(const struct ph_hub *hub, const struct ph_move_pacing *pacing)
@@ -62,6 +68,24 @@ static bool may_save(const struct ph_hub *hub, struct ph_member *target)
     if (pacing->blind && guess < BLIND_GUESS_BYTES)
         guess = BLIND_GUESS_BYTES;
     return pacing->unsent + saves_of(hub, pacing) * guess < room_of(hub, target);
+}
+
+bool ph_pacing_has_room(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    struct ph_member *target = hub->cluster->members[move->member];
+    return is_exempt(hub, move->entry) || target->pacing.unsent < room_of(hub, target);
+}
+
+bool ph_pacing_may_save(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return is_exempt(hub, move->entry) || may_save(hub, hub->cluster->members[move->member]);
+}
+
+/* Moves that never wait could run up a debt without bounds. */
+void ph_pacing_charge(const struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes)
+{
+    if (bytes >= PH_IN_TRANSIT_UNIT && !is_exempt(hub, move->entry))
+        hub->cluster->members[move->member]->pacing.unsent += bytes;
 }
 
 /* The moves of targets that are still held will be parked again, in the same order. */
@@ -91,7 +115,7 @@ static void look(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (eased || !holds)
         unpark(desk);
     if (holds)
-        ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + LOOK_MS);
+        ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + PH_PACING_LOOK_MS);
 }
 
 void ph_pacer_init(struct ph_pacer *pacer)
@@ -110,7 +134,7 @@ bool ph_pacing_holds(struct ph_hub *hub, const struct ph_entry *entry, struct ph
     target->pacing.blind |= blind;
     target->pacing.held = target->pacing.held || !may_save(hub, target);
     if (target->pacing.held && !ph_wheel_is_armed(&desk->pacer.look.timer))
-        ph_wheel_add(&hub->wheel, &desk->pacer.look.timer, hub->now_ms + LOOK_MS);
+        ph_wheel_add(&hub->wheel, &desk->pacer.look.timer, hub->now_ms + PH_PACING_LOOK_MS);
     return target->pacing.held;
 }
 
@@ -134,17 +158,15 @@ static void tell_workers(struct ph_hub *hub, uint64_t room)
     ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes, room);
 }
 
-/* The last save after a copy is not paced. But the workers would refuse it for the first one. */
 void ph_pacing_order(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_member *target = hub->cluster->members[move->member];
-    if (move->counted || move->reserved)
-        tell_workers(hub, is_exempt(hub, move->entry) ? UINT64_MAX : room_of(hub, target));
-    move->paced = move->counted;
+    move->paced = move->counted || move->reserved;
     if (!move->paced)
         return;
     target->pacing.ordered = saves_of(hub, &target->pacing) + 1;
     target->pacing.ordered_ms = hub->now_ms;
+    tell_workers(hub, is_exempt(hub, move->entry) ? UINT64_MAX : room_of(hub, target));
 }
 
 void ph_pacing_sized(struct ph_hub *hub, struct ph_member *target)
@@ -161,7 +183,7 @@ void ph_pacing_saved(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
     struct ph_move_pacing *pacing = &target->pacing;
     move->paced = false;
     pacing->ordered -= pacing->ordered > 0;
-    pacing->unsent += bytes;
+    ph_pacing_charge(hub, move, bytes);
     if (pacing->held && may_save(hub, target)) {
         pacing->held = false;
         unpark(&hub->cluster->moves);

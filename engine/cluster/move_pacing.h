@@ -8,8 +8,8 @@
  * recent states. Where that guess is too low, the workers refuse them (in_transit.h). Nobody can
  * refuse for a process, so these count as large until a size has been seen.
  *
- * Neither a slow save nor other traffic stops the moves: a save counts for 100 ms only, and states
- * may take a quarter of the rate of a link that is full.
+ * Neither a slow save nor other traffic stops the moves: saves count only until 100 ms after the
+ * last order, and states may take a quarter of the rate of a link that is full.
  */
 #ifndef PH_ENGINE_CLUSTER_MOVE_PACING_H
 #define PH_ENGINE_CLUSTER_MOVE_PACING_H
@@ -24,6 +24,9 @@ struct ph_entry;
 struct ph_member;
 struct ph_transfer;
 
+/* Between two looks at a link without room, which has work for far longer. */
+enum { PH_PACING_LOOK_MS = 5 };
+
 /* For a hub. */
 struct ph_pacer {
     struct cds_list_head parked;
@@ -37,8 +40,8 @@ struct ph_move_pacing {
     uint64_t room;        /* for states on its link, … */
     uint64_t known_until; /* … valid before that step of the hub */
     uint64_t unsent;      /* bytes of states in its outbox */
-    uint64_t debt;        /* bytes that were sent beyond the share of a full link, … */
-    uint64_t debt_ms;     /* … at that time */
+    int64_t credit;       /* what is left of the share of a full link, in bytes, … */
+    uint64_t credit_ms;   /* … at that time */
     uint64_t ordered_ms;  /* when the last save was ordered */
     uint64_t sized_ms;    /* when the size of a state was last seen */
     uint32_t ordered;     /* saves that count, and whose states have not come */
@@ -54,8 +57,11 @@ bool ph_pacing_holds(struct ph_hub *, const struct ph_entry *, struct ph_member 
 /* The same for a ready move, which is parked until then. */
 bool ph_pacing_parks(struct ph_hub *, struct ph_transfer *);
 
-/* Has its link room, or have states not used their share? For the pieces of a copy. */
-bool ph_pacing_has_room(const struct ph_hub *, struct ph_member *target);
+/* For a move with a copy: may its pieces grow, and may its child be saved the last time? */
+bool ph_pacing_has_room(const struct ph_hub *, const struct ph_transfer *);
+bool ph_pacing_may_save(const struct ph_hub *, const struct ph_transfer *);
+/* So many bytes of its state are put into the outbox. */
+void ph_pacing_charge(const struct ph_hub *, const struct ph_transfer *, uint64_t bytes);
 
 /* The child of a move is about to be saved: counts that, and tells the workers their room. */
 void ph_pacing_order(struct ph_hub *, struct ph_transfer *);
@@ -67,7 +73,7 @@ void ph_pacing_saved(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
 /* The outbox of the target has gone to its link. */
 static inline void ph_pacing_flushed(struct ph_move_pacing *pacing)
 {
-    pacing->debt += pacing->unsent;
+    pacing->credit -= (int64_t)pacing->unsent;
     pacing->unsent = 0;
 }
 

@@ -396,7 +396,7 @@ static void send_piece(struct ph_hub *hub, struct ph_transfer *move)
     ph_block_hashes_read(&copy->hashes, copy->bytes.data, copy->done, length);
     copy->done += length;
     copy->unanswered++;
-    hub->cluster->members[move->member]->pacing.unsent += length;
+    ph_pacing_charge(hub, move, length);
 }
 
 static void begin_copy(struct ph_hub *hub, struct ph_transfer *move, struct ph_text *bytes)
@@ -440,9 +440,11 @@ static void go_on_copying(struct ph_hub *hub, struct ph_transfer *move)
         ph_move_arm(hub, move, 1, copy_later);
     } else if (copy->unanswered) {
         ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
+    } else if (!ph_pacing_may_save(hub, move)) {
+        ph_move_arm(hub, move, PH_PACING_LOOK_MS, copy_later);
     } else {
         ph_text_clear(&copy->bytes);
-        hold_still_if_due(hub, move); /* no need to wait for room: its bytes are reserved */
+        hold_still_if_due(hub, move); /* it needs no turn: its bytes are reserved */
     }
 }
 
@@ -464,7 +466,7 @@ void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int cod
         return;
     }
     ph_move_copy_count_answer(copy, hub->now_ms);
-    if (ph_pacing_has_room(hub, hub->cluster->members[move->member]))
+    if (ph_pacing_has_room(hub, move))
         copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
     else
         copy->piece_bytes /= copy->piece_bytes > PIECE_FIRST ? 2 : 1;

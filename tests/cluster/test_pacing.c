@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
-#include "engine/cluster/move.h"
+#include "engine/cluster/move_copy.h"
 
 enum { SOURCE, TARGET, OTHER };
 enum { STATE_MS = 50, RATE = 1000, STATE_BYTES = STATE_MS * RATE };
@@ -148,7 +148,8 @@ static void link_is_asked_again_when_a_save_has_ended(void **state)
     fc_destroy(c);
 }
 
-/* The link never has headroom, and each answer takes long. States get a quarter of its rate. */
+/* The link never has headroom, and each answer takes long. States get a quarter of its rate, also
+ * for the two seconds before. */
 static void moves_have_a_share_amid_a_flood(void **state)
 {
     (void)state;
@@ -156,8 +157,54 @@ static void moves_have_a_share_amid_a_flood(void **state)
     c->pipes[SOURCE][TARGET].flood = 1024 * 1024;
     c->pipes[TARGET][SOURCE].stream_ms = 1000;
     (void)fc_pin(c, SOURCE, "a-[1..100]", "n2");
-    fc_run(c, 40 * 4 * (uint64_t)STATE_MS);
-    assert_in_range(fc_local(c, TARGET), 38, 42);
+    fc_run(c, 8000);
+    assert_in_range(fc_local(c, TARGET), 10000 / 4 / STATE_MS - 2, 10000 / 4 / STATE_MS + 2);
+    fc_destroy(c);
+}
+
+/* Its share would carry far more than full pieces do. */
+static void copy_keeps_its_pieces_amid_a_flood(void **state)
+{
+    (void)state;
+    enum { TRIP_MS = 300, PIECES = 32 };
+    struct fake_cluster *c = create(2, "migration=hot", "a");
+    c->ballast = PIECES * (size_t)PH_MOVE_PIECE_MAX / 2;
+    c->pipes[SOURCE][TARGET].rate = 20 * RATE;
+    c->pipes[SOURCE][TARGET].flood = 4 * 1024 * 1024;
+    c->pipes[TARGET][SOURCE].stream_ms = TRIP_MS;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a", "n2"), PIECES * (uint64_t)TRIP_MS), 0);
+    fc_destroy(c);
+}
+
+/* They have not waited for their share, and a later state does not wait for it either. */
+static void small_states_leave_no_debt(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..1000] b-[1..2]");
+    c->ballast = 3000;
+    c->pipes[SOURCE][TARGET].flood = 1024 * 1024;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..1000]", "n2"), 5000), 0);
+    c->ballast = STATE_BYTES;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-1", "n2"), 2 * (uint64_t)STATE_MS), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-2", "n2"), 5 * (uint64_t)STATE_MS), 0);
+    fc_destroy(c);
+}
+
+/* The copies end together, and much of each state has changed meanwhile. */
+static void last_saves_after_copies_take_turns(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot hot.precopy=100K", "a-[0..9]");
+    c->ballast = 10 * (size_t)STATE_BYTES;
+    struct ph_op *pin = fc_pin(c, SOURCE, "a-[0..9]", "n2");
+    for (unsigned turn = 0; !ph_op_is_done(pin); turn++) {
+        const char id[] = {'a', '-', (char)('0' + turn % 10), '\0'};
+        assert_in_range(turn, 0, 1500);
+        fc_send(c, SOURCE, id, "change");
+        fc_run(c, 10);
+        assert_in_range(count_paused(c), 0, 2);
+    }
+    assert_int_equal(desk(c)->aborts, 0);
     fc_destroy(c);
 }
 
@@ -242,6 +289,9 @@ int main(void)
         cmocka_unit_test(stuck_save_holds_others_only_briefly),
         cmocka_unit_test(link_is_asked_again_when_a_save_has_ended),
         cmocka_unit_test(moves_have_a_share_amid_a_flood),
+        cmocka_unit_test(copy_keeps_its_pieces_amid_a_flood),
+        cmocka_unit_test(small_states_leave_no_debt),
+        cmocka_unit_test(last_saves_after_copies_take_turns),
         cmocka_unit_test(copy_ends_after_handover_was_switched_off),
         cmocka_unit_test(few_processes_are_asked_before_a_size_is_known),
         cmocka_unit_test(overdue_drain_is_not_paced),
