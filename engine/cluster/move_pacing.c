@@ -7,8 +7,8 @@ enum {
     SAVE_COUNTS_MS = 100,
     SIZE_COUNTS_MS = 1000,
     BLIND_GUESS_BYTES = 1024 * 1024,
-    SHARE = 4, /* of a full link: the part of its rate. It still drains with three such hubs */
-    CREDIT_MS = 2000, /* so long a share that is not used is kept */
+    SHARE = 4,        /* one part in so many of a full link, which drains with up to three hubs */
+    CREDIT_MS = 2000, /* how long an unused share is kept */
 };
 
 static bool is_process(const struct ph_entry *entry)

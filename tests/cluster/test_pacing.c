@@ -89,6 +89,22 @@ static void message_waits_behind_few_pieces_of_copies(void **state)
     fc_destroy(c);
 }
 
+/* They have grown while it was fast. */
+static void pieces_shrink_when_the_link_slows_down(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot", "a");
+    c->ballast = 200 * (size_t)STATE_BYTES;
+    c->pipes[SOURCE][TARGET].rate = 20 * RATE;
+    (void)fc_pin(c, SOURCE, "a", "n2");
+    fc_run(c, 100);
+    assert_int_equal(desk(c)->first->copy->piece_bytes, PH_MOVE_PIECE_MAX / 2);
+    c->pipes[SOURCE][TARGET].rate = RATE / 4;
+    fc_run(c, 6000);
+    assert_in_range(desk(c)->first->copy->piece_bytes, 1, PH_MOVE_PIECE_MAX / 4);
+    fc_destroy(c);
+}
+
 /* The moves that are parked for the slow target were ready first. */
 static void other_target_does_not_wait(void **state)
 {
@@ -115,6 +131,20 @@ static void parked_children_outlive_their_target(void **state)
     fc_settle(c);
     assert_int_equal(fc_local(c, SOURCE), 60);
     assert_in_range(c->nodes[SOURCE]->starts - starts, 1, 4);
+    fc_destroy(c);
+}
+
+/* The link stays full, but nothing waits for it any more. */
+static void hub_stops_looking_at_a_full_link(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot", "a-[1..20]");
+    c->ballast = 20 * (size_t)STATE_BYTES;
+    (void)fc_pin(c, SOURCE, "a-[1..20]", "n2");
+    fc_run(c, 20);
+    assert_true(ph_wheel_is_armed(&desk(c)->pacer.look.timer));
+    (void)fake_stop(fc_hub(c, SOURCE), "a-[1..20]");
+    fc_run(c, 20);
     assert_false(ph_wheel_is_armed(&desk(c)->pacer.look.timer));
     fc_destroy(c);
 }
@@ -238,6 +268,23 @@ static void few_processes_are_asked_before_a_size_is_known(void **state)
     fc_destroy(c);
 }
 
+/* Then they count with that size. */
+static void more_processes_are_asked_once_a_size_is_known(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "first a-[1..40]");
+    c->ballast = 0;
+    fc_replace_by_programs(c, SOURCE, "first a-[1..40]");
+    fc_run(c, 1000);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "first", "n2"), 100), 0);
+    desk(c)->state_bytes = PH_IN_TRANSIT_UNIT;
+    c->nodes[SOURCE]->busy = true;
+    (void)fc_pin(c, SOURCE, "a-[1..40]", "n2");
+    fc_run(c, 50);
+    assert_in_range(count_paused(c), 20, 40);
+    fc_destroy(c);
+}
+
 /* The operator has said how long it may take. */
 static void overdue_drain_is_not_paced(void **state)
 {
@@ -284,8 +331,10 @@ int main(void)
         cmocka_unit_test(children_run_until_the_link_has_time),
         cmocka_unit_test(message_waits_behind_few_states),
         cmocka_unit_test(message_waits_behind_few_pieces_of_copies),
+        cmocka_unit_test(pieces_shrink_when_the_link_slows_down),
         cmocka_unit_test(other_target_does_not_wait),
         cmocka_unit_test(parked_children_outlive_their_target),
+        cmocka_unit_test(hub_stops_looking_at_a_full_link),
         cmocka_unit_test(stuck_save_holds_others_only_briefly),
         cmocka_unit_test(link_is_asked_again_when_a_save_has_ended),
         cmocka_unit_test(moves_have_a_share_amid_a_flood),
@@ -294,6 +343,7 @@ int main(void)
         cmocka_unit_test(last_saves_after_copies_take_turns),
         cmocka_unit_test(copy_ends_after_handover_was_switched_off),
         cmocka_unit_test(few_processes_are_asked_before_a_size_is_known),
+        cmocka_unit_test(more_processes_are_asked_once_a_size_is_known),
         cmocka_unit_test(overdue_drain_is_not_paced),
         cmocka_unit_test(node_that_leaves_does_not_wait_to_the_end),
         cmocka_unit_test(node_that_leaves_paces_no_processes),
