@@ -23,6 +23,7 @@ struct ph_links_port {
                  struct ph_text *frame);
     /* The bytes of class STREAM that may be queued to the peer now; 0: it is congested or gone. */
     uint64_t (*room)(void *context, uint64_t peer);
+    /* How much that link takes without making later frames wait long. */
     struct ph_link_pace (*pace)(void *context, uint64_t peer);
     /* The bytes that all hubs have queued to the peer; less while it has room. Lent bytes count
      * only for a moment. */

@@ -9,7 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/move_copy.h"
 
-enum { SOURCE, TARGET, OTHER };
+enum { SOURCE, TARGET };
 enum { STATE_MS = 50, RATE = 1000, STATE_BYTES = STATE_MS * RATE };
 
 static struct ph_move_desk *desk(struct fake_cluster *c)
