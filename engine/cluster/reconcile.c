@@ -375,14 +375,17 @@ static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t
         move(hub, entry, owner);
 }
 
-/* Cancels a move whose child still runs here, when the child has to stop or to yield. Waiting for
- * the target could take long. */
+/* Cancels a move whose child still runs here, when the child has to stop, to yield or to go
+ * elsewhere. Waiting for the target or its link could take long. */
 static void call_off_early(struct ph_hub *hub, struct ph_entry *entry)
 {
+    struct ph_transfer *move = ph_entry_move(entry);
     if (!ph_entry_spec_rcu(entry))
-        ph_move_cancel(hub, ph_entry_move(entry), "stopped meanwhile");
+        ph_move_cancel(hub, move, "stopped meanwhile");
     else if (ph_rivals_yields_to(hub, entry))
-        ph_move_cancel(hub, ph_entry_move(entry), "it runs elsewhere, too, and stays there");
+        ph_move_cancel(hub, move, "it runs elsewhere, too, and stays there");
+    else if ((move->ready || move->copy) && ph_move_is_misdirected(hub, move))
+        ph_move_cancel(hub, move, "it no longer belongs there");
 }
 
 /* The source of a child that is still starting here has taken this node for lost, and resumed the

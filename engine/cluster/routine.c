@@ -116,6 +116,9 @@ static __attribute__((flatten)) uint16_t look(struct ph_hub *hub, struct ph_entr
     if (!in_transit && owner == PH_NO_MEMBER)
         return PH_NO_MEMBER; /* it may need a keeper (guide.h) */
     bool strays = owner != PH_NO_MEMBER && owner != survey.live->member;
+    const struct ph_transfer *move = ph_entry_move(entry);
+    if (move && (move->ready || move->copy) && owner != move->member)
+        return PH_NO_MEMBER; /* it may have to be called off */
     ph_cluster_count(hub, entry, state, in_transit || strays);
     if (ph_entry_more(entry)->pending)
         ph_cluster_settle_by(hub, entry, survey);
