@@ -57,6 +57,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     CDS_INIT_LIST_HEAD(&cluster->moves.ready);
     CDS_INIT_LIST_HEAD(&cluster->moves.refused);
     ph_pacer_init(&cluster->moves.pacer);
+    cluster->moves.turns_look.fire = ph_turns_look;
     ph_retention_init(&cluster->moves.retention);
     ph_mail_lists_init(&cluster->mail.lists);
     ph_calls_init(&cluster->mail.calls, setup->generation);

@@ -41,6 +41,6 @@ bool ph_rare_is_empty(const struct ph_rare *rare)
     return !rare->mail && !rare->edited_from && !rare->moved_to && !rare->retry_ms && !rare->fit &&
            !rare->seat && !rare->deferred_ms && !rare->merge && !rare->stream && !rare->awaits_ms &&
            !rare->save_ms && !rare->start_ms && !rare->resumed_ms && !rare->unprepared &&
-           !ph_rcu_load(&rare->labeled) && !ph_rcu_load(&rare->unfits) &&
+           !rare->copy_stage && !ph_rcu_load(&rare->labeled) && !ph_rcu_load(&rare->unfits) &&
            !atomic_load_explicit(&rare->setting, memory_order_relaxed);
 }

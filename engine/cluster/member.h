@@ -3,9 +3,8 @@
  * there. A member is freed only when a new one needs its slot (roster.c).
  *
  * In the comments on fields "it" is the member, and "own" means: of this node. A "log" is the
- * numbered log of a node's placements (directory.h).
- *
- * Only the hub's actor uses it. Members[0] of the cluster half is this node itself. See state.h.
+ * numbered log of a node's placements (directory.h). The hub's actor only. Members[0] of the
+ * cluster half is this node itself. See state.h.
  */
 #ifndef PH_ENGINE_CLUSTER_MEMBER_H
 #define PH_ENGINE_CLUSTER_MEMBER_H
@@ -19,6 +18,7 @@
 #include "engine/cluster/loaded_modules.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/move_pacing.h"
+#include "engine/cluster/move_turns.h"
 #include "engine/cluster/move_window.h"
 #include "engine/cluster/origin.h"
 #include "engine/cluster/quorum.h"
@@ -53,8 +53,7 @@ struct ph_member {
     /* By cluster.c, attachment.c: what came with the frame being handled; NULL: it is taken. */
     struct ph_text *attachment;
 
-    /* By hello.c, session.c, roster.c, member.c: its identity, and the session with it
-     * (session.c). */
+    /* By hello.c, session.c, roster.c, member.c: its identity, and the session with it. */
     uint16_t slot;
     uint64_t link_peer; /* session of the links, which remains while this node has left the hub */
     uint32_t protocol;  /* highest protocol that both nodes speak, see PH_PROTOCOL_MAX */
@@ -167,9 +166,10 @@ struct ph_member {
     struct ph_flow sent, received;
     uint32_t losses; /* how often it left the view */
 
-    /* By move_budget.c, move_pacing.c, move_window.c: */
+    /* By move_budget.c, move_pacing.c, move_turns.c, move_window.c: */
     uint64_t roomy_until; /* before that step of the hub its link has room for moves */
     struct ph_move_pacing pacing;
+    struct ph_turns turns;
     struct ph_move_window window;
     struct ph_retry_window retries;
 
@@ -184,7 +184,7 @@ struct ph_member {
 
     /* By move_target.c: the text of the last `child_moved` from it, and the size in that. */
     char arrival[PH_NAME_MAX + 40];
-    uint64_t arrival_bytes;
+    uint64_t arrival_bytes, piece_ms; /* piece_ms: when the last piece of a copy came from it */
 
     /* By origin.c: */
     struct ph_origin origin;

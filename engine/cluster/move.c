@@ -152,6 +152,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     ph_pacing_saved(hub, move, 0);
     ph_move_reserve(hub, move, 0);
     ph_move_copy_drop(move);
+    if (move->turn.bytes || move->ready)
+        ph_turn_end(hub, move);
     cds_list_del_init(&move->queued);
     move->ready = false;
     unlink_move(cluster, move);

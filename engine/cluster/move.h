@@ -25,15 +25,14 @@
  * whole state. The copy may be of an older instance: the target verifies the checksum before it
  * uses the result.
  *
- *   moves.c        moves in doubt, queue for the budget, the command `migrations`
- *   move.c         list of moves, records of answers
+ *   move.c         list of moves, answers; moves.c: moves in doubt, the queue, `migrations`
  *   move_budget.c  when a move may begin; move_pause.c: when after a failed one
  *   move_window.c  how many one target gets at a time; move_pacing.c: how fast its link is fed
  *   move_time.c    longer time-outs for a child that needs them
  *   move_batch.c   one request for many children, both sides
  *   move_source.c  the source; move_request.c: its requests; move_answers.c: their answers
  *   move_target.c  the target
- *   move_copy.c    copies of large states, both sides
+ *   move_copy.c    copies of large states, both sides; move_turns.c: their order
  */
 #ifndef PH_ENGINE_CLUSTER_MOVE_H
 #define PH_ENGINE_CLUSTER_MOVE_H
@@ -64,7 +63,7 @@ enum ph_move_phase {
 struct ph_transfer {
     struct ph_hub_timer deadline; /* deadline of the current phase */
     struct ph_transfer *next, *before;
-    struct cds_list_head queued; /* in cluster->moves.ready, .pacer.parked or .refused */
+    struct cds_list_head queued; /* in moves.ready, .pacer.parked, .refused or a line of copies */
     struct ph_entry *entry;      /* NULL: the move has ended */
     struct ph_move_batch *batch; /* source: the batch that has its last request, or NULL */
     struct ph_move_place place;  /* its place there, or in the batch that the target got */
@@ -77,6 +76,7 @@ struct ph_transfer {
     uint64_t last_bytes;         /* target: bytes sent during the pause */
     uint64_t reserved;           /* counted in moves.bytes or moves.copies_bytes */
     struct ph_precopy *copy;     /* copy of a large state, or NULL */
+    struct ph_turn turn;         /* source: see move_turns.h */
     uint16_t member;             /* slot of the other side */
     uint8_t stalls;              /* of this node, that the child was given more time for */
     bool unused;                 /* the target has refused the state, and has never run with it */
@@ -105,7 +105,7 @@ struct ph_transfer {
     bool late;              /* canceled during the save: resumed once it is saved */
     bool unsaved;           /* the child has failed to save */
     bool too_large;         /* it does not fit a frame */
-    bool ready;             /* prepared, waits in cluster->moves.ready or is parked */
+    bool ready;             /* prepared; waits in moves.ready, is parked or in a line */
     bool crowded;           /* a worker had no room for its state, see in_transit.h */
     bool counted, again;    /* counted in moves.saving; in the target's `retries` */
     bool paced;             /* counted in the target's `pacing` */

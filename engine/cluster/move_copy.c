@@ -9,8 +9,7 @@
 #include "engine/base/base.h"
 
 enum {
-    COPIES_BYTES_MAX = 64 * 1024 * 1024, /* limit; a single copy may be larger */
-    WINDOW_MIN = 2,                      /* unanswered pieces */
+    WINDOW_MIN = 2, /* unanswered pieces */
     WINDOW_MAX = 8,
     TRIP_MAX_MS = 250,        /* the rest of a longer round trip is taken for time in a queue */
     LAP_ANSWERS = WINDOW_MAX, /* answers come in bursts, so fewer would not show the pace */
@@ -146,7 +145,7 @@ void ph_move_read_patch(struct ph_unpack *frame, struct ph_patch *patch)
 static bool has_room(const struct ph_hub *hub, const struct ph_piece *piece)
 {
     uint64_t bytes = hub->cluster->moves.copies_bytes;
-    return bytes == 0 || bytes + piece->whole <= COPIES_BYTES_MAX;
+    return bytes == 0 || bytes + piece->whole <= PH_COPIES_BYTES_MAX;
 }
 
 int ph_move_take_piece(struct ph_hub *hub, struct ph_transfer *move, const struct ph_piece *piece,

@@ -45,6 +45,7 @@ struct ph_move_desk {
     uint64_t retry_save_ms; /* until then no crowded move passes the estimate */
     uint64_t attached_from; /* PH_ATTACHED_FROM_BYTES, but for tests */
     struct ph_pacer pacer;
+    struct ph_hub_timer turns_look; /* see move_turns.h */
 
     /* When the next move may begin. */
     struct ph_fifo waiting; /* entries that wait for that */

@@ -18,7 +18,7 @@ static bool is_process(const struct ph_entry *entry)
 
 /* What is still here when the time of a leave is up loses its state, and a process may need all of
  * that time to end. After the deadline of a drain nothing waits. */
-static bool is_exempt(const struct ph_hub *hub, const struct ph_entry *entry)
+bool ph_pacing_is_exempt(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_member *self = hub->cluster->members[0];
     return self->info.overdue ||
@@ -51,6 +51,7 @@ static uint64_t room_of(const struct ph_hub *hub, struct ph_member *target)
         add_credit(pacing, link.rate, hub->now_ms);
     }
     pacing->known_until = hub->snapshot.steps + 1;
+    pacing->rate = link.rate;
     pacing->room = pacing->credit > 0 ? (uint64_t)pacing->credit : link.headroom;
     return pacing->room;
 }
@@ -70,21 +71,30 @@ static bool may_save(const struct ph_hub *hub, struct ph_member *target)
     return pacing->unsent + saves_of(hub, pacing) * guess < room_of(hub, target);
 }
 
-bool ph_pacing_has_room(const struct ph_hub *hub, const struct ph_transfer *move)
+bool ph_pacing_has_room(const struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes)
 {
     struct ph_member *target = hub->cluster->members[move->member];
-    return is_exempt(hub, move->entry) || target->pacing.unsent < room_of(hub, target);
+    return ph_pacing_is_exempt(hub, move->entry) ||
+           target->pacing.unsent + bytes <= room_of(hub, target);
+}
+
+bool ph_pacing_carries(const struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes,
+                       uint64_t ms)
+{
+    struct ph_member *target = hub->cluster->members[move->member];
+    return bytes <= room_of(hub, target) || bytes <= target->pacing.rate * ms;
 }
 
 bool ph_pacing_may_save(const struct ph_hub *hub, const struct ph_transfer *move)
 {
-    return is_exempt(hub, move->entry) || may_save(hub, hub->cluster->members[move->member]);
+    return ph_pacing_is_exempt(hub, move->entry) ||
+           may_save(hub, hub->cluster->members[move->member]);
 }
 
 /* Moves that never wait could run up a debt without bounds. */
 void ph_pacing_charge(const struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes)
 {
-    if (bytes >= PH_IN_TRANSIT_UNIT && !is_exempt(hub, move->entry))
+    if (bytes >= PH_IN_TRANSIT_UNIT && !ph_pacing_is_exempt(hub, move->entry))
         hub->cluster->members[move->member]->pacing.unsent += bytes;
 }
 
@@ -129,7 +139,7 @@ bool ph_pacing_holds(struct ph_hub *hub, const struct ph_entry *entry, struct ph
 {
     struct ph_move_desk *desk = &hub->cluster->moves;
     bool blind = hub->now_ms >= target->pacing.sized_ms + SIZE_COUNTS_MS && is_process(entry);
-    if ((!blind && desk->state_bytes < PH_IN_TRANSIT_UNIT) || is_exempt(hub, entry))
+    if ((!blind && desk->state_bytes < PH_IN_TRANSIT_UNIT) || ph_pacing_is_exempt(hub, entry))
         return false;
     target->pacing.blind |= blind;
     target->pacing.held = target->pacing.held || !may_save(hub, target);
@@ -166,7 +176,7 @@ void ph_pacing_order(struct ph_hub *hub, struct ph_transfer *move)
         return;
     target->pacing.ordered = saves_of(hub, &target->pacing) + 1;
     target->pacing.ordered_ms = hub->now_ms;
-    tell_workers(hub, is_exempt(hub, move->entry) ? UINT64_MAX : room_of(hub, target));
+    tell_workers(hub, ph_pacing_is_exempt(hub, move->entry) ? UINT64_MAX : room_of(hub, target));
 }
 
 void ph_pacing_sized(struct ph_hub *hub, struct ph_member *target)

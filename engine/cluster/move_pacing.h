@@ -37,7 +37,7 @@ struct ph_pacer {
 
 /* For one target. */
 struct ph_move_pacing {
-    uint64_t room;        /* for states on its link, … */
+    uint64_t room, rate;  /* for states on its link; see ph_link_pace, … */
     uint64_t known_until; /* … valid before that step of the hub */
     uint64_t unsent;      /* bytes of states in its outbox */
     int64_t credit;       /* what is left of the share of a full link, in bytes, … */
@@ -51,15 +51,19 @@ struct ph_move_pacing {
 
 void ph_pacer_init(struct ph_pacer *);
 
+bool ph_pacing_is_exempt(const struct ph_hub *, const struct ph_entry *); /* it waits for no link */
 /* Has a child whose state may be large to wait for the link? When the target is no longer held,
  * the entries that wait for the budget get a look. */
 bool ph_pacing_holds(struct ph_hub *, const struct ph_entry *, struct ph_member *target);
 /* The same for a ready move, which is parked until then. */
 bool ph_pacing_parks(struct ph_hub *, struct ph_transfer *);
 
-/* For a move with a copy: may its pieces grow, and may its child be saved the last time? */
-bool ph_pacing_has_room(const struct ph_hub *, const struct ph_transfer *);
+/* For a move with a copy: may so many bytes follow, and may its child be saved the last time? */
+bool ph_pacing_has_room(const struct ph_hub *, const struct ph_transfer *, uint64_t bytes);
 bool ph_pacing_may_save(const struct ph_hub *, const struct ph_transfer *);
+/* Would its link carry so many bytes in that time, by its own guess? */
+bool ph_pacing_carries(const struct ph_hub *, const struct ph_transfer *, uint64_t bytes,
+                       uint64_t ms);
 /* So many bytes of its state are put into the outbox. */
 void ph_pacing_charge(const struct ph_hub *, const struct ph_transfer *, uint64_t bytes);
 

@@ -32,7 +32,7 @@ enum {
     TRUSTED_MS = 250, /* a target that has confirmed a move counts as alive for so long */
     /* The first piece of a copy is small and each answer doubles the size, so that short copies
      * need no longer pause than necessary. The work for one piece stays below a millisecond. While
-     * the link has no room each answer halves it, so that many copies make no long queue. */
+     * the link has no room for two, each answer halves it: other moves need room, too. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECE_LAST = PH_MOVE_PIECE_MAX / 2,
     SAVE_AWAITED_MS = 100, /* for a crowded move, before the next one is tried */
@@ -90,6 +90,7 @@ static void save_late(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (ph_hub_allows_for_stall(hub, timer, hub->options.hot_state_timeout_ms, &move->stalls))
         return;
     move->late = true;
+    ph_turn_end(hub, move); /* the save may never end */
     ph_super_cancel_save(ph_entry_child(move->entry));
     (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     ph_hub_record(hub, "move_late", move->id, 0, "it was not saved within hot.state_timeout");
@@ -397,6 +398,7 @@ static void send_piece(struct ph_hub *hub, struct ph_transfer *move)
     copy->done += length;
     copy->unanswered++;
     ph_pacing_charge(hub, move, length);
+    ph_turn_sent(hub, move, (uint32_t)length);
 }
 
 static void begin_copy(struct ph_hub *hub, struct ph_transfer *move, struct ph_text *bytes)
@@ -414,11 +416,14 @@ static void begin_copy(struct ph_hub *hub, struct ph_transfer *move, struct ph_t
     ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
 }
 
-/* The target has no room for a copy: the whole state is sent at once, when its turn comes. */
-static void do_without(struct ph_hub *hub, struct ph_transfer *move)
+/* The target has no room for a copy. Unless the move waits for that, the state is sent whole. */
+static void copy_refused(struct ph_hub *hub, struct ph_transfer *move)
 {
     ph_move_copy_drop(move);
     ph_move_reserve(hub, move, 0);
+    ph_move_disarm(hub, move);
+    if (ph_turn_refused(hub, move))
+        return;
     move->whole = true;
     move->phase = PH_MOVE_PREPARING;
     ph_move_queue(hub, move);
@@ -462,11 +467,13 @@ void ph_move_copy_answered(struct ph_hub *hub, struct ph_transfer *move, int cod
 {
     struct ph_precopy *copy = move->copy;
     if (code) {
-        do_without(hub, move);
+        copy_refused(hub, move);
         return;
     }
+    if (!copy->answered)
+        ph_turn_accepted(hub, move);
     ph_move_copy_count_answer(copy, hub->now_ms);
-    if (ph_pacing_has_room(hub, move))
+    if (ph_pacing_has_room(hub, move, 2 * (uint64_t)copy->piece_bytes))
         copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
     else
         copy->piece_bytes /= copy->piece_bytes > PIECE_FIRST ? 2 : 1;
@@ -491,7 +498,8 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
     ph_move_disarm(hub, move);
     if (!goes_on(hub, move))
         return;
-    begin_copy(hub, move, state);
+    if (ph_turn_take(hub, move))
+        begin_copy(hub, move, state);
     ph_mail_look(hub, ph_child_entry(child)); /* it handles what has waited */
 }
 

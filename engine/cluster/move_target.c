@@ -235,12 +235,16 @@ bool ph_move_source_saves(const struct ph_hub *hub, const struct ph_transfer *mo
     return at && ph_placement_state(at) == PH_STATE_MOVING;
 }
 
-/* Is the child being saved, or may it wait for its turn behind others that keep arriving? */
+/* Is the child being saved, or may it wait for its turn behind others that keep arriving? Pieces
+ * count only for one without a copy: they may be the tries of a source that waits for its room. */
 static bool may_yet_come(const struct ph_hub *hub, const struct ph_transfer *move)
 {
-    const struct ph_flow *others = &hub->cluster->members[move->member]->received;
+    const struct ph_member *source = hub->cluster->members[move->member];
+    uint64_t last_ms = source->received.last_ms;
+    if (!move->copy && source->piece_ms > last_ms)
+        last_ms = source->piece_ms;
     return ph_move_source_saves(hub, move) ||
-           (others->moves && hub->now_ms < ph_deadline(others->last_ms, standby_ms(hub, move)));
+           (last_ms && hub->now_ms < ph_deadline(last_ms, standby_ms(hub, move)));
 }
 
 static void stand_down_late(struct ph_hub *hub, struct ph_hub_timer *timer)
@@ -340,6 +344,7 @@ static void copy(struct ph_hub *hub, struct ph_member *member, struct offer *off
     if (is_awaited(entry, member, offer)) {
         code = ph_move_take_piece(hub, ph_entry_move(entry), &offer->piece, &why);
         arm_standby(hub, ph_entry_move(entry));
+        member->piece_ms = hub->now_ms;
     }
     ph_move_answer(member, offer->about, code, code ? why : "");
 }

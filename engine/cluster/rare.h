@@ -57,6 +57,9 @@ struct ph_rare {
     uint64_t resumed_ms;        /* when it came back, until it is up */
     bool unprepared;            /* its last standby instance did not come in time */
 
+    /* By move_turns.c: an enum ph_copy_stage, for any thread. */
+    _Atomic uint8_t copy_stage;
+
     /* By replica_stream.c: */
     struct ph_stream *stream; /* or NULL */
 

@@ -120,6 +120,7 @@ struct ph_member *ph_member_add(struct ph_hub *hub, const char *name, const char
     ph_member_set_endpoint(member, endpoint);
     member->info.name_hash = ph_name_hash(name, strlen(name));
     member->info.state = PH_MEMBER_JOINING;
+    ph_turns_init(&member->turns);
     if (former) {
         replace(hub, former, member);
         return member;

@@ -194,6 +194,23 @@ static void check_bytes(const struct sim_hub *hub)
     compare(hub, "copies without memory", 0, copies);
 }
 
+/* A turn that outlasts its move would hold a line for ever. */
+static void check_turns(const struct sim_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->hub.cluster;
+    uint64_t bytes = 0, unsent = 0, all_bytes = 0, all_unsent = 0;
+    for (const struct ph_transfer *at = cluster->moves.first; at; at = at->next) {
+        bytes += at->turn.bytes;
+        unsent += at->turn.unsent;
+    }
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        all_bytes += cluster->members[slot]->turns.bytes;
+        all_unsent += cluster->members[slot]->turns.unsent;
+    }
+    compare(hub, "bytes of copies in their turn", all_bytes, bytes);
+    compare(hub, "unsent bytes of those", all_unsent, unsent);
+}
+
 static void check_lists(const struct sim_hub *hub, const struct hashes *hashes)
 {
     const struct ph_cluster *cluster = hub->hub.cluster;
@@ -371,6 +388,7 @@ void sim_recount(struct sim_hub *hub)
     check_sums(hub, &hashes);
     check_lists(hub, &hashes);
     check_bytes(hub);
+    check_turns(hub);
     check_log(hub);
     check_members(hub);
     check_registry(hub, &hashes);

@@ -1,0 +1,172 @@
+/* Lets the copies of large states take turns on a slow link. See move_turns.h. */
+#include "engine/cluster/move_turns.h"
+
+#include "engine/cluster/move.h"
+
+enum {
+    LOOK_MS = 10,
+    OVERLAP_MS = 2000, /* the next copy needs a save and some round trips until it fills the link */
+    QUICK_MS = 300,
+    LAP_MS = 250,
+    RATE_COUNTS_MS = 5000,
+    PAUSE_FIRST_MS = 250,
+    PAUSE_MAX_MS = 4000, /* each try costs the child a save */
+};
+
+static struct ph_turns *turns_of(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return &hub->cluster->members[move->member]->turns;
+}
+
+/* Relaxed: it is only shown. */
+static void show(const struct ph_transfer *move, enum ph_copy_stage stage)
+{
+    if (ph_entry_rare(move->entry)->copy_stage != stage)
+        atomic_store_explicit(&ph_entry_edit(move->entry)->copy_stage, (uint8_t)stage,
+                              memory_order_relaxed);
+}
+
+/* Copies do not fill the window of a link, which then overrates itself. So their own rate counts,
+ * if it is known. */
+static bool takes_at_most(const struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes,
+                          uint64_t ms)
+{
+    const struct ph_turns *turns = turns_of(hub, move);
+    if (hub->now_ms < turns->rate_until_ms)
+        return bytes <= turns->rate * ms;
+    return ph_pacing_carries(hub, move, bytes, ms);
+}
+
+/* A state that makes no long queue on the link has no reason to wait, even if it goes whole. */
+static bool is_quick(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return ph_pacing_is_exempt(hub, move->entry) || takes_at_most(hub, move, move->bytes, QUICK_MS);
+}
+
+/* After a refusal one copy at a time tries the target. */
+static bool is_due(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_turns *turns = turns_of(hub, move);
+    if (ph_pacing_is_exempt(hub, move->entry))
+        return true;
+    bool fits = !turns->pause_ms && turns->bytes + move->bytes <= PH_COPIES_BYTES_MAX;
+    return hub->now_ms >= turns->paused_until_ms && (!turns->bytes || fits) &&
+           takes_at_most(hub, move, turns->unsent, OVERLAP_MS);
+}
+
+static void set_turn(const struct ph_hub *hub, struct ph_transfer *move, uint64_t bytes)
+{
+    struct ph_turns *turns = turns_of(hub, move);
+    turns->bytes += bytes - move->turn.bytes;
+    turns->unsent += bytes - move->turn.unsent;
+    move->turn = (struct ph_turn){(uint32_t)bytes, (uint32_t)bytes};
+}
+
+static void look_later(struct ph_hub *hub)
+{
+    struct ph_wheel_timer *timer = &hub->cluster->moves.turns_look.timer;
+    if (!ph_wheel_is_armed(timer))
+        ph_wheel_add(&hub->wheel, timer, hub->now_ms + LOOK_MS);
+}
+
+static void join_line(struct ph_hub *hub, struct ph_transfer *move, enum ph_copy_stage stage)
+{
+    move->phase = PH_MOVE_PREPARING;
+    move->ready = true;
+    cds_list_add_tail(&move->queued, &turns_of(hub, move)->line);
+    show(move, stage);
+    look_later(hub);
+}
+
+void ph_turns_init(struct ph_turns *turns)
+{
+    CDS_INIT_LIST_HEAD(&turns->line);
+}
+
+/* Those whose turn has come are saved before the moves that have not waited yet. */
+static void give_turns(struct ph_hub *hub, struct ph_turns *turns)
+{
+    struct cds_list_head *behind = &hub->cluster->moves.ready;
+    for (unsigned left = ph_hub_slice(hub, PH_JOB_SLICE); left && !cds_list_empty(&turns->line);
+         left--) {
+        struct ph_transfer *move = cds_list_first_entry(&turns->line, struct ph_transfer, queued);
+        if (!is_due(hub, move))
+            return;
+        set_turn(hub, move, move->bytes);
+        cds_list_move(&move->queued, behind);
+        behind = &move->queued;
+    }
+}
+
+void ph_turns_look(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    (void)timer;
+    for (uint16_t slot = 1; slot < hub->cluster->count; slot++) {
+        struct ph_turns *turns = &hub->cluster->members[slot]->turns;
+        give_turns(hub, turns);
+        if (!cds_list_empty(&turns->line))
+            look_later(hub);
+    }
+}
+
+bool ph_turn_take(struct ph_hub *hub, struct ph_transfer *move)
+{
+    bool is_next = cds_list_empty(&turns_of(hub, move)->line) && is_due(hub, move);
+    if (!move->turn.bytes && !is_next && !is_quick(hub, move)) {
+        join_line(hub, move, PH_COPY_IN_LINE);
+        return false;
+    }
+    set_turn(hub, move, move->bytes);
+    show(move, PH_COPY_GOING);
+    return true;
+}
+
+/* Each piece but the first follows an answer, so they go at the pace of the link. */
+void ph_turn_sent(struct ph_hub *hub, struct ph_transfer *move, uint32_t bytes)
+{
+    struct ph_turns *turns = turns_of(hub, move);
+    uint64_t lap_ms = hub->now_ms - turns->lap_began_ms;
+    if (lap_ms >= LAP_MS) {
+        if (move->turn.unsent < move->turn.bytes) { /* else the link may have been idle */
+            turns->rate = turns->lap_bytes / lap_ms;
+            turns->rate_until_ms = hub->now_ms + RATE_COUNTS_MS;
+        }
+        turns->lap_began_ms = hub->now_ms;
+        turns->lap_bytes = 0;
+    }
+    turns->lap_bytes += bytes;
+    turns->unsent -= bytes;
+    move->turn.unsent -= bytes;
+}
+
+void ph_turn_accepted(struct ph_hub *hub, const struct ph_transfer *move)
+{
+    turns_of(hub, move)->pause_ms = 0;
+}
+
+/* Nothing tells when the copies of other sources end, so the target is tried again. That has to be
+ * before its standby instances give up, which they do not within migrate.timeout. */
+static void pause_line(const struct ph_hub *hub, struct ph_turns *turns)
+{
+    uint64_t most_ms = hub->options.migrate_timeout_ms;
+    most_ms = most_ms < PAUSE_MAX_MS ? most_ms : PAUSE_MAX_MS;
+    turns->pause_ms = turns->pause_ms ? 2 * turns->pause_ms : PAUSE_FIRST_MS;
+    turns->pause_ms = turns->pause_ms < most_ms ? turns->pause_ms : most_ms;
+    turns->paused_until_ms = hub->now_ms + turns->pause_ms;
+}
+
+bool ph_turn_refused(struct ph_hub *hub, struct ph_transfer *move)
+{
+    ph_turn_end(hub, move);
+    if (is_quick(hub, move))
+        return false;
+    pause_line(hub, turns_of(hub, move));
+    join_line(hub, move, PH_COPY_REFUSED);
+    return true;
+}
+
+void ph_turn_end(struct ph_hub *hub, struct ph_transfer *move)
+{
+    set_turn(hub, move, 0);
+    show(move, PH_COPY_NONE);
+}
