@@ -6,6 +6,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/child/process/monitor.h"
+#include "engine/cluster/move_turns.h"
 #include "engine/cluster/replicas.h"
 #include "engine/node/host.h"
 #include "ipc/command/child_row.h"
@@ -96,32 +97,47 @@ static void put_failure(struct ph_hub *hub, const char *id, struct ph_text *out)
     ph_text_fini(&failure.text);
 }
 
-static bool is_flooded(struct ph_links *links, const struct ph_member_info *member)
+static void put_link(struct ph_links *links, const struct ph_member_info *to, struct ph_text *out)
 {
     struct ph_mesh_stats stats = {0};
-    if (links && member->peer)
-        ph_links_stats(links, member->peer, &stats);
-    return stats.queued_bytes >= stats.lent_bytes + PH_BACKLOG_FLOOD;
+    if (links && to->peer)
+        ph_links_stats(links, to->peer, &stats);
+    if (stats.queued_bytes >= stats.lent_bytes + PH_BACKLOG_FLOOD)
+        ph_text_put(out, ": its move waits for the backlog on the link");
+    else if (stats.queued_bytes && !stats.headroom)
+        ph_text_put(out, ": its move waits until the link has time for it");
 }
 
 /* Only the child's own node knows what holds it there. */
-static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, bool flooded,
+static void put_delay(const struct ph_session *session, const struct ph_child_row *row,
+                      const struct ph_entry *entry, const struct ph_member_info *to,
                       struct ph_text *out)
 {
+    static const char *const copy_stages[] = {
+        [PH_COPY_IN_LINE] = ": its move waits for the copies of other states",
+        [PH_COPY_REFUSED] = ": that node has no room yet for a copy of its state",
+        [PH_COPY_GOING] = ": a copy of its state is on its way, see `moves`",
+    };
     const struct ph_rare *rare = ph_entry_rare(entry);
+    unsigned stage = rare->copy_stage;
+    bool moving = row->info.state == PH_STATE_MOVING;
     struct ph_status status;
-    ph_status(hub, &status);
+    ph_status(session->hub, &status);
     ph_text_put(out, ", where it is not yet");
-    if (rare->retry_ms == PH_NEVER)
+    if (stage != PH_COPY_NONE && !moving)
+        ph_text_put(out, copy_stages[stage]);
+    else if (rare->retry_ms == PH_NEVER)
         ph_text_put(out, ": its move was aborted, and waits for `migrations retry ID`");
     else if (rare->deferred_ms)
         ph_text_put(out, ": it puts its move off");
     else if (status.paused)
         ph_text_put(out, "; moves are paused until `migrations resume`");
     else if (rare->retry_ms)
-        put_failure(hub, entry->id, out);
-    else if (flooded)
-        ph_text_put(out, ": its move waits for the backlog on the link");
+        put_failure(session->hub, entry->id, out);
+    else if (moving)
+        ph_text_put(out, ": it is paused while its state is handed over");
+    else if (row->here)
+        put_link(ph_session_links(session), to, out);
 }
 
 /* The child is pinned to a node that does not own it. */
@@ -175,7 +191,7 @@ static void put_why(const struct ph_session *session, const struct ph_child_row 
     else
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
-        put_delay(hub, entry, row->here && is_flooded(ph_session_links(session), owner), out);
+        put_delay(session, row, entry, owner, out);
     else if (ph_entry_rare(entry)->retry_ms == PH_NEVER)
         ph_text_put(out, "; a move was aborted, so it stays until `migrations retry ID`");
     else if (owner && !owner->draining && pin && !ph_pin_is_to(pin, owner->name_hash))

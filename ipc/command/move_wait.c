@@ -41,7 +41,7 @@ static void name_straggler(struct ph_session *session, struct ph_way way)
     ph_rcu_exit();
     ph_subject_fini(&subject);
     if (*search.id)
-        ph_session_note(session, "nothing has moved for %d s; `child %s` says why that is on %s",
+        ph_session_note(session, "no child has moved for %d s; `child %s` says why that is on %s",
                         STALL_MS / 1000, search.id, search.node);
 }
 

@@ -453,6 +453,7 @@ void ph_mesh_stats(const struct ph_mesh *mesh, uint64_t peer, struct ph_mesh_sta
         stats->queued_bytes = one ? one->out.queued_bytes : 0;
         stats->lent_bytes = one ? one->out.lent_bytes : 0;
         stats->rtt_ms = one ? one->out.rtt_ms : 0;
+        stats->headroom = ph_mesh_pace(mesh, peer).headroom;
         return;
     }
     *stats = mesh->totals;

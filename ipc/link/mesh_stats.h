@@ -38,7 +38,7 @@ struct ph_mesh_stats {
     uint64_t retransmits;               /* frames that were sent again */
     uint64_t refused[PH_MESH_REFUSALS]; /* totals only */
     uint64_t queued_bytes, lent_bytes; /* with those in flight; of one peer: those of attachments */
-    uint64_t rtt_ms;                   /* only for a single peer */
+    uint64_t rtt_ms, headroom;         /* only for a single peer; see ph_link_pace */
     uint64_t peers;                    /* totals only: peers with an open session */
 };
 

@@ -147,11 +147,26 @@ settled n1 n2 n3 n4
 [ "$(ask n1 'count where node = n4' 'v["count"]')" = "$(wc -l <"$dir/first")" ] || fail "they are not on n4"
 
 rule "any node shows the time left of a copy on a slow link"
-has_time_left() { [ "$(ask n3 moves 'any(m["id"] == "big-1" and (m["left_ms"] or 0) > 5000 for m in v)')" = True ]; }
-on n1 "migrate big-1 to n1 timeout=60s"
+has_time_left() { [ "$(ask n3 moves 'any(m["id"] == "first" and (m["left_ms"] or 0) > 5000 for m in v)')" = True ]; }
+on n1 "start first module=blob args=40M" "start next module=blob args=16M" "migrate first next to n1 timeout=60s"
 link n4 "throttle 2000000"
-on n1 "migrate big-1 to n4 wait=no"
+on n1 "migrate first to n4 wait=no"
 eventually 20 has_time_left
+
+rule "the next large state waits for its turn, a child says so, and can go elsewhere meanwhile"
+# explains TEXT ID…: one of them gives that reason.
+explains()
+{
+    local id words=()
+    for id in "${@:2}"; do
+        words+=(-e "child $id")
+    done
+    [[ $(at n1 -o json "${words[@]}") == *"where it is not yet: $1"* ]]
+}
+on n1 "migrate next to n4 wait=no"
+eventually 20 explains 'its move waits for the copies of other states' next
+explains 'a copy of its state is on its way' first || fail "the first one does not tell of its copy"
+on n1 "migrate next to n2 timeout=10s" "stop next"
 link n4 heal
 on n1 "wait migrating = 0 timeout=${patience}s"
 
@@ -164,5 +179,7 @@ link n5 "throttle 2000000"
 on n1 "migrate slow-* to n5 wait=no" "wait count(where id =~ slow and node = n5 and state = running) >= 1 timeout=${patience}s"
 paused=$(ask n1 migrations 'sum(m["to"] == "n5" and m["phase"] == "sent" for m in v)')
 ((paused >= 1 && paused <= 8)) || fail "$paused states are on their way"
+eventually 20 explains 'its move waits until the link has time' slow-{1..24}
+eventually 20 explains 'it is paused while its state is handed over' slow-{1..24}
 link n5 heal
 on n1 "wait migrating = 0 timeout=${patience}s"
