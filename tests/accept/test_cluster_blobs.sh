@@ -154,18 +154,16 @@ on n1 "migrate first to n4 wait=no"
 eventually 20 has_time_left
 
 rule "the next large state waits for its turn, a child says so, and can go elsewhere meanwhile"
-# explains TEXT ID…: one of them gives that reason.
+# explains PHASE TEXT: a child whose move from n1 is in that phase gives that reason.
 explains()
 {
-    local id words=()
-    for id in "${@:2}"; do
-        words+=(-e "child $id")
-    done
-    [[ $(at n1 -o json "${words[@]}") == *"where it is not yet: $1"* ]]
+    local id
+    id=$(at n1 -o tsv -e migrations | awk -v phase="$1" '$2 == "n1" && $4 == phase && !seen++ { print $1 }')
+    [[ $id && $(at n1 -o json -e "child $id") == *"where it is not yet: $2"* ]]
 }
 on n1 "migrate next to n4 wait=no"
-eventually 20 explains 'its move waits for the copies of other states' next
-explains 'a copy of its state is on its way' first || fail "the first one does not tell of its copy"
+eventually 20 explains standby 'its move waits for the copies of other states'
+explains copying 'a copy of its state is on its way' || fail "the first one does not tell of its copy"
 on n1 "migrate next to n2 timeout=10s" "stop next"
 link n4 heal
 on n1 "wait migrating = 0 timeout=${patience}s"
@@ -179,7 +177,8 @@ link n5 "throttle 2000000"
 on n1 "migrate slow-* to n5 wait=no" "wait count(where id =~ slow and node = n5 and state = running) >= 1 timeout=${patience}s"
 paused=$(ask n1 migrations 'sum(m["to"] == "n5" and m["phase"] == "sent" for m in v)')
 ((paused >= 1 && paused <= 8)) || fail "$paused states are on their way"
-eventually 20 explains 'its move waits until the link has time' slow-{1..24}
-eventually 20 explains 'it is paused while its state is handed over' slow-{1..24}
+link n5 "throttle 1000000"
+eventually 20 explains standby 'its move waits until the link has time'
+eventually 20 explains sent 'it is paused while its state is handed over'
 link n5 heal
 on n1 "wait migrating = 0 timeout=${patience}s"
