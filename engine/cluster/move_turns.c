@@ -6,7 +6,9 @@
 enum {
     LOOK_MS = 10,
     OVERLAP_MS = 2000, /* the next copy needs a save and some round trips until it fills the link */
-    QUICK_MS = 300,
+    QUICK_MS = 300,    /* a state that needs no longer makes no long queue, even if it goes whole */
+    PATIENCE = 4,      /* room is waited for so many times as long as the state would need */
+    LINE_WANTED = 8,
     LAP_MS = 250,
     RATE_COUNTS_MS = 5000,
     PAUSE_FIRST_MS = 250,
@@ -37,20 +39,15 @@ static bool takes_at_most(const struct ph_hub *hub, const struct ph_transfer *mo
     return ph_pacing_carries(hub, move, bytes, ms);
 }
 
-/* A state that makes no long queue on the link has no reason to wait, even if it goes whole. */
-static bool is_quick(const struct ph_hub *hub, const struct ph_transfer *move)
-{
-    return ph_pacing_is_exempt(hub, move->entry) || takes_at_most(hub, move, move->bytes, QUICK_MS);
-}
-
 /* After a refusal one copy at a time tries the target. */
 static bool is_due(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     const struct ph_turns *turns = turns_of(hub, move);
     if (ph_pacing_is_exempt(hub, move->entry))
         return true;
+    bool paused = hub->now_ms < turns->paused_until_ms && !hub->cluster->members[0]->leaving;
     bool fits = !turns->pause_ms && turns->bytes + move->bytes <= PH_COPIES_BYTES_MAX;
-    return hub->now_ms >= turns->paused_until_ms && (!turns->bytes || fits) &&
+    return !paused && (!turns->bytes || fits) &&
            takes_at_most(hub, move, turns->unsent, OVERLAP_MS);
 }
 
@@ -59,7 +56,7 @@ static void set_turn(const struct ph_hub *hub, struct ph_transfer *move, uint64_
     struct ph_turns *turns = turns_of(hub, move);
     turns->bytes += bytes - move->turn.bytes;
     turns->unsent += bytes - move->turn.unsent;
-    move->turn = (struct ph_turn){(uint32_t)bytes, (uint32_t)bytes};
+    move->turn.bytes = move->turn.unsent = (uint32_t)bytes;
 }
 
 static void look_later(struct ph_hub *hub)
@@ -69,12 +66,12 @@ static void look_later(struct ph_hub *hub)
         ph_wheel_add(&hub->wheel, timer, hub->now_ms + LOOK_MS);
 }
 
-static void join_line(struct ph_hub *hub, struct ph_transfer *move, enum ph_copy_stage stage)
+static void join_line(struct ph_hub *hub, struct ph_transfer *move)
 {
     move->phase = PH_MOVE_PREPARING;
     move->ready = true;
     cds_list_add_tail(&move->queued, &turns_of(hub, move)->line);
-    show(move, stage);
+    show(move, PH_COPY_IN_LINE);
     look_later(hub);
 }
 
@@ -109,11 +106,20 @@ void ph_turns_look(struct ph_hub *hub, struct ph_hub_timer *timer)
     }
 }
 
+bool ph_turns_are_taken(const struct ph_turns *turns)
+{
+    unsigned count = 0;
+    for (const struct cds_list_head *at = turns->line.next; at != &turns->line; at = at->next)
+        if (++count == LINE_WANTED)
+            return true;
+    return false;
+}
+
 bool ph_turn_take(struct ph_hub *hub, struct ph_transfer *move)
 {
     bool is_next = cds_list_empty(&turns_of(hub, move)->line) && is_due(hub, move);
-    if (!move->turn.bytes && !is_next && !is_quick(hub, move)) {
-        join_line(hub, move, PH_COPY_IN_LINE);
+    if (!move->turn.bytes && !is_next && !takes_at_most(hub, move, move->bytes, QUICK_MS)) {
+        join_line(hub, move);
         return false;
     }
     set_turn(hub, move, move->bytes);
@@ -155,13 +161,24 @@ static void pause_line(const struct ph_hub *hub, struct ph_turns *turns)
     turns->paused_until_ms = hub->now_ms + turns->pause_ms;
 }
 
+/* Other sources may fill the target for ever. And what is still here when the time of a leave is up
+ * loses its state, so that node must not leave its link idle. */
+static bool waits_for_room(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    uint64_t ms = (hub->now_ms - move->turn.refused_ms) / PATIENCE;
+    return !hub->cluster->members[0]->leaving && !ph_pacing_is_exempt(hub, move->entry) &&
+           !takes_at_most(hub, move, move->bytes, ms > QUICK_MS ? ms : QUICK_MS);
+}
+
 bool ph_turn_refused(struct ph_hub *hub, struct ph_transfer *move)
 {
     ph_turn_end(hub, move);
-    if (is_quick(hub, move))
+    if (!move->turn.refused_ms)
+        move->turn.refused_ms = hub->now_ms;
+    if (!waits_for_room(hub, move))
         return false;
     pause_line(hub, turns_of(hub, move));
-    join_line(hub, move, PH_COPY_REFUSED);
+    join_line(hub, move);
     return true;
 }
 

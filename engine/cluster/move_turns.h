@@ -22,17 +22,13 @@ struct ph_transfer;
 enum { PH_COPIES_BYTES_MAX = 64 * 1024 * 1024 };
 
 /* What people are told about a move. */
-enum ph_copy_stage {
-    PH_COPY_NONE,
-    PH_COPY_IN_LINE,
-    PH_COPY_REFUSED, /* in line again, since the target had no room */
-    PH_COPY_GOING,
-};
+enum ph_copy_stage { PH_COPY_NONE, PH_COPY_IN_LINE, PH_COPY_GOING };
 
-/* For one move. All 0: it does not have its turn. */
+/* For one move. */
 struct ph_turn {
-    uint32_t bytes;  /* that the target needs room for, until the move ends */
-    uint32_t unsent; /* of those */
+    uint32_t bytes;      /* that the target needs room for until the end; 0: it has no turn */
+    uint32_t unsent;     /* of those */
+    uint64_t refused_ms; /* when the target first had no room for it; 0: never */
 };
 
 /* For one target. */
@@ -47,6 +43,9 @@ struct ph_turns {
 
 void ph_turns_init(struct ph_turns *);
 void ph_turns_look(struct ph_hub *, struct ph_hub_timer *); /* fires while a line is not empty */
+
+/* Then no further hot move should begin: it would only stand by, out of reach of a pause. */
+bool ph_turns_are_taken(const struct ph_turns *);
 
 /* The child was saved for a copy of `move->bytes`. False: the move has joined the line. */
 bool ph_turn_take(struct ph_hub *, struct ph_transfer *);

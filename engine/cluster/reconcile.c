@@ -384,7 +384,8 @@ static void call_off_early(struct ph_hub *hub, struct ph_entry *entry)
         ph_move_cancel(hub, move, "stopped meanwhile");
     else if (ph_rivals_yields_to(hub, entry))
         ph_move_cancel(hub, move, "it runs elsewhere, too, and stays there");
-    else if ((move->ready || move->copy) && ph_move_is_misdirected(hub, move))
+    else if ((move->ready || move->copy) && !ph_move_is_lost(hub, move) &&
+             ph_move_is_misdirected(hub, move))
         ph_move_cancel(hub, move, "it no longer belongs there");
 }
 

@@ -113,19 +113,16 @@ static void put_delay(const struct ph_session *session, const struct ph_child_ro
                       const struct ph_entry *entry, const struct ph_member_info *to,
                       struct ph_text *out)
 {
-    static const char *const copy_stages[] = {
-        [PH_COPY_IN_LINE] = ": its move waits for the copies of other states",
-        [PH_COPY_REFUSED] = ": that node has no room yet for a copy of its state",
-        [PH_COPY_GOING] = ": a copy of its state is on its way, see `moves`",
-    };
     const struct ph_rare *rare = ph_entry_rare(entry);
-    unsigned stage = rare->copy_stage;
     bool moving = row->info.state == PH_STATE_MOVING;
+    unsigned stage = moving ? PH_COPY_NONE : rare->copy_stage;
     struct ph_status status;
     ph_status(session->hub, &status);
     ph_text_put(out, ", where it is not yet");
-    if (stage != PH_COPY_NONE && !moving)
-        ph_text_put(out, copy_stages[stage]);
+    if (stage == PH_COPY_IN_LINE)
+        ph_text_put(out, ": its move waits for the copies of other states");
+    else if (stage == PH_COPY_GOING)
+        ph_text_put(out, ": a copy of its state is on its way, see `moves`");
     else if (rare->retry_ms == PH_NEVER)
         ph_text_put(out, ": its move was aborted, and waits for `migrations retry ID`");
     else if (rare->deferred_ms)
@@ -135,7 +132,7 @@ static void put_delay(const struct ph_session *session, const struct ph_child_ro
     else if (rare->retry_ms)
         put_failure(session->hub, entry->id, out);
     else if (moving)
-        ph_text_put(out, ": it is paused while its state is handed over");
+        ph_text_put(out, ": it is paused for its move");
     else if (row->here)
         put_link(ph_session_links(session), to, out);
 }

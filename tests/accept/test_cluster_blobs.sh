@@ -179,6 +179,6 @@ paused=$(ask n1 migrations 'sum(m["to"] == "n5" and m["phase"] == "sent" for m i
 ((paused >= 1 && paused <= 8)) || fail "$paused states are on their way"
 link n5 "throttle 1000000"
 eventually 20 explains standby 'its move waits until the link has time'
-eventually 20 explains sent 'it is paused while its state is handed over'
+eventually 20 explains sent 'it is paused for its move'
 link n5 heal
 on n1 "wait migrating = 0 timeout=${patience}s"

@@ -158,21 +158,64 @@ static void full_target_is_waited_for(void **state)
 {
     (void)state;
     struct fake_cluster *c = create(2, "a-[1..12]");
-    uint64_t moved = half(c, SOURCE)->moves.moved_out;
-    c->ballast = STATE_BYTES / 8;
+    c->ballast = STATE_BYTES / 4;
+    c->pipes[SOURCE][TARGET].rate = RATE / 8;
     half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
-    (void)fc_pin(c, SOURCE, "a-1", "n2");
-    fc_run(c, 200);
-    assert_int_equal(stage_of(c, "a-1"), PH_COPY_REFUSED);
-    struct ph_op *pin = fc_pin(c, SOURCE, "a-[2..12]", "n2");
-    fc_run(c, 60000);
-    assert_int_equal(half(c, SOURCE)->moves.moved_out, moved);
-    assert_in_range(c->nodes[SOURCE]->copies, 12 + 15, 12 + 20);
+    struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..12]", "n2");
+    fc_run(c, 45000);
+    assert_int_equal(count_in(c, PH_MOVE_PREPARING), 12);
+    assert_in_range(c->nodes[SOURCE]->copies, 12 + 10, 12 + 15);
     half(c, TARGET)->moves.copies_bytes -= PH_COPIES_BYTES_MAX;
-    assert_int_equal(fc_wait(c, pin, 4000 + 2 * (uint64_t)COPY_MS), 0);
+    c->pipes[SOURCE][TARGET].rate = RATE;
+    assert_int_equal(fc_wait(c, pin, 5000 + 3 * (uint64_t)COPY_MS), 0);
     assert_true(came_unchanged(c, "a-1") && came_unchanged(c, "a-12"));
     assert_int_equal(half(c, SOURCE)->moves.aborts, 0);
     end(c);
+}
+
+/* The state goes whole after four times the time that it needs. */
+static void full_target_is_not_waited_for_without_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a");
+    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    struct ph_op *pin = fc_pin(c, SOURCE, "a", "n2");
+    fc_run(c, 4 * (uint64_t)COPY_MS - 100);
+    assert_int_equal(stage_of(c, "a"), PH_COPY_IN_LINE);
+    assert_int_equal(fc_wait(c, pin, 4500 + COPY_MS), 0);
+    end(c);
+}
+
+/* Its link is never idle, also if it has waited for the target before. */
+static void node_that_leaves_waits_for_no_room(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a-[1..4]");
+    c->ballast = STATE_BYTES / 3;
+    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    (void)fc_pin(c, SOURCE, "a-[1..4]", "n2");
+    fc_run(c, 4500);
+    assert_int_equal(count_in(c, PH_MOVE_PREPARING), 4);
+    assert_int_equal(fc_wait(c, fc_leave(c, SOURCE), 4 * COPY_MS / 3 + 1000), 0);
+    assert_int_equal(fc_local(c, TARGET), 4);
+    fc_destroy(c);
+}
+
+/* They would have standby instances all the time, and a pause would not stop them. */
+static void no_hot_move_begins_behind_a_long_line(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "a-[1..30] cold other");
+    fc_hub(c, SOURCE)->hub.options.move_rate = 5;
+    (void)fc_pin(c, SOURCE, "a-[1..30]", "n2");
+    fc_run(c, 9000);
+    assert_in_range(half(c, SOURCE)->moves.out, 9, 12);
+    c->ballast = 0;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other", "n3"), 250), 0);
+    (void)fc_pin_mode(c, SOURCE, "cold", "n2", PH_MOVE_COLD);
+    fc_run(c, 1500);
+    assert_null(fake_child(fc_hub(c, SOURCE), "cold"));
+    fc_destroy(c);
 }
 
 /* No child arrives for far longer than a standby instance waits otherwise. */
@@ -243,6 +286,8 @@ static void children_in_line_outlive_their_target(void **state)
     assert_int_equal(fc_local(c, SOURCE), 2);
     assert_int_equal(c->nodes[SOURCE]->starts, starts);
     assert_int_equal(stage_of(c, "first") | stage_of(c, "second"), PH_COPY_NONE);
+    assert_string_equal(fake_last(fc_hub(c, SOURCE), "move_aborted", "second")->text,
+                        "to n2: the node was lost");
     end(c);
 }
 
@@ -255,6 +300,9 @@ int main(void)
         cmocka_unit_test(rate_of_the_copies_counts),
         cmocka_unit_test(copy_waits_until_the_one_before_has_left_room),
         cmocka_unit_test(full_target_is_waited_for),
+        cmocka_unit_test(full_target_is_not_waited_for_without_end),
+        cmocka_unit_test(node_that_leaves_waits_for_no_room),
+        cmocka_unit_test(no_hot_move_begins_behind_a_long_line),
         cmocka_unit_test(standby_waits_behind_a_long_copy),
         cmocka_unit_test(child_goes_elsewhere_at_once),
         cmocka_unit_test(stuck_save_does_not_hold_the_line),
