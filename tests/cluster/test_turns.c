@@ -140,16 +140,17 @@ static void rate_of_the_copies_counts(void **state)
     end(c);
 }
 
-/* The link has time for both, but the target has room for one. It is not asked in vain. */
+/* The link has time for two, but the target has room for one. It is not asked in vain. */
 static void copy_waits_until_the_one_before_has_left_room(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create(2, "first second");
+    struct fake_cluster *c = create(2, "first second third");
     c->ballast = PH_COPIES_BYTES_MAX / 2 + 100000;
     c->pipes[SOURCE][TARGET].rate = 25000;
-    assert_int_equal(fc_wait(c, line_up(c), 2000), 0);
-    assert_true(came_unchanged(c, "first") && came_unchanged(c, "second"));
-    assert_int_equal(c->nodes[SOURCE]->copies, 3);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "first second third", "n2"), 4500), 0);
+    assert_true(came_unchanged(c, "first") && came_unchanged(c, "second") &&
+                came_unchanged(c, "third"));
+    assert_int_equal(c->nodes[SOURCE]->copies, 3 + 2);
     end(c);
 }
 
@@ -171,6 +172,26 @@ static void full_target_is_waited_for(void **state)
     assert_true(came_unchanged(c, "a-1") && came_unchanged(c, "a-12"));
     assert_int_equal(half(c, SOURCE)->moves.aborts, 0);
     end(c);
+}
+
+/* The link would take several at once. Afterwards it gets them again. */
+static void one_copy_at_a_time_tries_a_full_target(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a-[1..6]");
+    c->ballast = STATE_BYTES / 6;
+    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    (void)fc_pin(c, SOURCE, "a-[1..6]", "n2");
+    fc_run(c, 500);
+    size_t copies = c->nodes[SOURCE]->copies;
+    fc_run(c, 3000);
+    assert_in_range(c->nodes[SOURCE]->copies - copies, 1, 2);
+    half(c, TARGET)->moves.copies_bytes -= PH_COPIES_BYTES_MAX;
+    for (unsigned ms = 0; count_in(c, PH_MOVE_COPYING) < 2; ms += 10) {
+        assert_in_range(ms, 0, 5000);
+        fc_run(c, 10);
+    }
+    fc_destroy(c);
 }
 
 /* The state goes whole after four times the time that it needs. */
@@ -300,6 +321,7 @@ int main(void)
         cmocka_unit_test(rate_of_the_copies_counts),
         cmocka_unit_test(copy_waits_until_the_one_before_has_left_room),
         cmocka_unit_test(full_target_is_waited_for),
+        cmocka_unit_test(one_copy_at_a_time_tries_a_full_target),
         cmocka_unit_test(full_target_is_not_waited_for_without_end),
         cmocka_unit_test(node_that_leaves_waits_for_no_room),
         cmocka_unit_test(no_hot_move_begins_behind_a_long_line),
