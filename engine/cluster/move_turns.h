@@ -44,7 +44,8 @@ struct ph_turns {
 void ph_turns_init(struct ph_turns *);
 void ph_turns_look(struct ph_hub *, struct ph_hub_timer *); /* fires while a line is not empty */
 
-/* Then no further hot move should begin: it would only stand by, out of reach of a pause. */
+/* Is the line long? Then no further hot move should begin: it would only stand by, where
+ * `migrations pause` does not stop it. */
 bool ph_turns_are_taken(const struct ph_turns *);
 
 /* The child was saved for a copy of `move->bytes`. False: the move has joined the line. */
@@ -53,6 +54,6 @@ void ph_turn_sent(struct ph_hub *, struct ph_transfer *, uint32_t bytes); /* a p
 void ph_turn_accepted(struct ph_hub *, const struct ph_transfer *);       /* its first piece */
 /* The target has no room. True: the move has joined the line. False: the state is to go whole. */
 bool ph_turn_refused(struct ph_hub *, struct ph_transfer *);
-void ph_turn_end(struct ph_hub *, struct ph_transfer *);
+void ph_turn_end(struct ph_hub *, struct ph_transfer *); /* also without a turn */
 
 #endif
