@@ -28,7 +28,8 @@ static bool may_save(struct ph_hub *hub, const struct ph_entry *entry, struct ph
 {
     if (!ph_move_may_be_large(ph_entry_child(entry)))
         return true;
-    bool behind_copies = ph_turns_are_taken(&target->turns) && !ph_pacing_is_exempt(hub, entry) &&
+    bool behind_copies = ph_turns_line_is_long(&target->turns) &&
+                         !ph_pacing_is_exempt(hub, entry) &&
                          ph_move_is_hot(hub, entry, target->slot);
     if (!behind_copies && !ph_pacing_holds(hub, entry, target))
         return ph_moves_may_save(hub);

@@ -8,9 +8,9 @@ enum {
     OVERLAP_MS = 2000, /* the next copy needs a save and some round trips until it fills the link */
     QUICK_MS = 300,    /* a state that needs no longer makes no long queue, even if it goes whole */
     PATIENCE = 4,      /* room is waited for so many times as long as the state would need */
-    LINE_WANTED = 8,
-    LAP_MS = 250,
-    RATE_COUNTS_MS = 5000,
+    LINE_LONG = 8,
+    LAP_MS = 250,          /* the rate of copies is measured over at least so long, … */
+    RATE_COUNTS_MS = 5000, /* … and then holds for so long */
     PAUSE_FIRST_MS = 250,
     PAUSE_MAX_MS = 4000, /* each try costs the child a save */
 };
@@ -106,11 +106,11 @@ void ph_turns_look(struct ph_hub *hub, struct ph_hub_timer *timer)
     }
 }
 
-bool ph_turns_are_taken(const struct ph_turns *turns)
+bool ph_turns_line_is_long(const struct ph_turns *turns)
 {
     unsigned count = 0;
     for (const struct cds_list_head *at = turns->line.next; at != &turns->line; at = at->next)
-        if (++count == LINE_WANTED)
+        if (++count == LINE_LONG)
             return true;
     return false;
 }
@@ -127,20 +127,26 @@ bool ph_turn_take(struct ph_hub *hub, struct ph_transfer *move)
     return true;
 }
 
-/* Each piece but the first follows an answer, so they go at the pace of the link. */
-void ph_turn_sent(struct ph_hub *hub, struct ph_transfer *move, uint32_t bytes)
+/* Each piece but the first of a copy follows an answer, so they go at the pace of the link. Before
+ * a first one the link may have been idle. */
+static void measure(struct ph_turns *turns, uint64_t now_ms, uint32_t bytes, bool first)
 {
-    struct ph_turns *turns = turns_of(hub, move);
-    uint64_t lap_ms = hub->now_ms - turns->lap_began_ms;
+    uint64_t lap_ms = now_ms - turns->lap_began_ms;
     if (lap_ms >= LAP_MS) {
-        if (move->turn.unsent < move->turn.bytes) { /* else the link may have been idle */
+        if (!first) {
             turns->rate = turns->lap_bytes / lap_ms;
-            turns->rate_until_ms = hub->now_ms + RATE_COUNTS_MS;
+            turns->rate_until_ms = now_ms + RATE_COUNTS_MS;
         }
-        turns->lap_began_ms = hub->now_ms;
+        turns->lap_began_ms = now_ms;
         turns->lap_bytes = 0;
     }
     turns->lap_bytes += bytes;
+}
+
+void ph_turn_sent(struct ph_hub *hub, struct ph_transfer *move, uint32_t bytes)
+{
+    struct ph_turns *turns = turns_of(hub, move);
+    measure(turns, hub->now_ms, bytes, move->turn.unsent == move->turn.bytes);
     turns->unsent -= bytes;
     move->turn.unsent -= bytes;
 }

@@ -44,9 +44,9 @@ struct ph_turns {
 void ph_turns_init(struct ph_turns *);
 void ph_turns_look(struct ph_hub *, struct ph_hub_timer *); /* fires while a line is not empty */
 
-/* Is the line long? Then no further hot move should begin: it would only stand by, where
- * `migrations pause` does not stop it. */
-bool ph_turns_are_taken(const struct ph_turns *);
+/* Then no further hot move should begin: it would only stand by, where `migrations pause` does not
+ * stop it. */
+bool ph_turns_line_is_long(const struct ph_turns *);
 
 /* The child was saved for a copy of `move->bytes`. False: the move has joined the line. */
 bool ph_turn_take(struct ph_hub *, struct ph_transfer *);

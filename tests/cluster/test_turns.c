@@ -39,6 +39,17 @@ static void end(struct fake_cluster *c)
     fc_destroy(c);
 }
 
+/* As the copies of other sources would. */
+static void fill_target(struct fake_cluster *c)
+{
+    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+}
+
+static void free_target(struct fake_cluster *c)
+{
+    half(c, TARGET)->moves.copies_bytes -= PH_COPIES_BYTES_MAX;
+}
+
 static unsigned count_in(struct fake_cluster *c, enum ph_move_phase phase)
 {
     unsigned count = 0;
@@ -161,12 +172,12 @@ static void full_target_is_waited_for(void **state)
     struct fake_cluster *c = create(2, "a-[1..12]");
     c->ballast = STATE_BYTES / 4;
     c->pipes[SOURCE][TARGET].rate = RATE / 8;
-    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    fill_target(c);
     struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..12]", "n2");
     fc_run(c, 45000);
     assert_int_equal(count_in(c, PH_MOVE_PREPARING), 12);
     assert_in_range(c->nodes[SOURCE]->copies, 12 + 10, 12 + 15);
-    half(c, TARGET)->moves.copies_bytes -= PH_COPIES_BYTES_MAX;
+    free_target(c);
     c->pipes[SOURCE][TARGET].rate = RATE;
     assert_int_equal(fc_wait(c, pin, 5000 + 3 * (uint64_t)COPY_MS), 0);
     assert_true(came_unchanged(c, "a-1") && came_unchanged(c, "a-12"));
@@ -180,13 +191,13 @@ static void one_copy_at_a_time_tries_a_full_target(void **state)
     (void)state;
     struct fake_cluster *c = create(2, "a-[1..6]");
     c->ballast = STATE_BYTES / 6;
-    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    fill_target(c);
     (void)fc_pin(c, SOURCE, "a-[1..6]", "n2");
     fc_run(c, 500);
     size_t copies = c->nodes[SOURCE]->copies;
     fc_run(c, 3000);
     assert_in_range(c->nodes[SOURCE]->copies - copies, 1, 2);
-    half(c, TARGET)->moves.copies_bytes -= PH_COPIES_BYTES_MAX;
+    free_target(c);
     for (unsigned ms = 0; count_in(c, PH_MOVE_COPYING) < 2; ms += 10) {
         assert_in_range(ms, 0, 5000);
         fc_run(c, 10);
@@ -199,7 +210,7 @@ static void full_target_is_not_waited_for_without_end(void **state)
 {
     (void)state;
     struct fake_cluster *c = create(2, "a");
-    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    fill_target(c);
     struct ph_op *pin = fc_pin(c, SOURCE, "a", "n2");
     fc_run(c, 4 * (uint64_t)COPY_MS - 100);
     assert_int_equal(stage_of(c, "a"), PH_COPY_IN_LINE);
@@ -213,7 +224,7 @@ static void node_that_leaves_waits_for_no_room(void **state)
     (void)state;
     struct fake_cluster *c = create(2, "a-[1..4]");
     c->ballast = STATE_BYTES / 3;
-    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    fill_target(c);
     (void)fc_pin(c, SOURCE, "a-[1..4]", "n2");
     fc_run(c, 4500);
     assert_int_equal(count_in(c, PH_MOVE_PREPARING), 4);
@@ -282,13 +293,13 @@ static void overdue_drain_takes_no_turns(void **state)
 {
     (void)state;
     struct fake_cluster *c = create(2, "a-[1..3]");
-    half(c, TARGET)->moves.copies_bytes += PH_COPIES_BYTES_MAX;
+    fill_target(c);
     (void)fc_drain_within(c, SOURCE, "n1", 5000);
     fc_run(c, 4900);
     assert_int_equal(count_in(c, PH_MOVE_PREPARING), 3);
     fc_run(c, 500);
     assert_int_equal(count_in(c, PH_MOVE_SENT), 3);
-    half(c, TARGET)->moves.copies_bytes -= PH_COPIES_BYTES_MAX;
+    free_target(c);
     fc_run(c, 3 * (uint64_t)COPY_MS + 1000);
     assert_int_equal(fc_local(c, TARGET), 3);
     end(c);
