@@ -51,6 +51,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->meets_until_ms = setup->meets_until_ms;
     cluster->expects = setup->expects;
     cluster->moves.attached_from = PH_ATTACHED_FROM_BYTES;
+    cluster->moves.copies_max = PH_COPIES_BYTES_MAX;
     cluster->moves.window_base = PH_MOVE_WINDOW_BASE;
     cluster->mail.unread_max = PH_UNREAD_BYTES_MAX;
     cluster->moves.done_last = &cluster->moves.done_first;

@@ -145,7 +145,7 @@ void ph_move_read_patch(struct ph_unpack *frame, struct ph_patch *patch)
 static bool has_room(const struct ph_hub *hub, const struct ph_piece *piece)
 {
     uint64_t bytes = hub->cluster->moves.copies_bytes;
-    return bytes == 0 || bytes + piece->whole <= PH_COPIES_BYTES_MAX;
+    return bytes == 0 || bytes + piece->whole <= hub->cluster->moves.copies_max;
 }
 
 int ph_move_take_piece(struct ph_hub *hub, struct ph_transfer *move, const struct ph_piece *piece,

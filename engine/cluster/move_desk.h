@@ -42,6 +42,7 @@ struct ph_move_desk {
     uint64_t state_bytes;   /* expected size of the next one */
     uint64_t bytes;         /* of states that are not acknowledged */
     uint64_t copies_bytes;  /* of copies that were received before their children */
+    uint64_t copies_max;    /* PH_COPIES_BYTES_MAX, but for tests */
     uint64_t retry_save_ms; /* until then no crowded move passes the estimate */
     uint64_t attached_from; /* PH_ATTACHED_FROM_BYTES, but for tests */
     struct ph_pacer pacer;

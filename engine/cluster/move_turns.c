@@ -46,7 +46,7 @@ static bool is_due(const struct ph_hub *hub, const struct ph_transfer *move)
     if (ph_pacing_is_exempt(hub, move->entry))
         return true;
     bool paused = hub->now_ms < turns->paused_until_ms && !hub->cluster->members[0]->leaving;
-    bool fits = !turns->pause_ms && turns->bytes + move->bytes <= PH_COPIES_BYTES_MAX;
+    bool fits = !turns->pause_ms && turns->bytes + move->bytes <= hub->cluster->moves.copies_max;
     return !paused && (!turns->bytes || fits) &&
            takes_at_most(hub, move, turns->unsent, OVERLAP_MS);
 }

@@ -75,6 +75,7 @@ struct sim_config {
     uint64_t hot_child_ms, hot_state_ms, hot_retention_ms;
     uint64_t attached_from;        /* see engine/cluster/attachment.h; 0: as usual */
     bool paced;                    /* see engine/cluster/move_pacing.h */
+    bool cramped;                  /* some nodes have room for one copy, see move_turns.h */
     uint64_t hot_precopy, ballast; /* ballast: bytes of each state, see tests/lib/ballast.h */
     bool hot, hot_confirm;
     uint64_t window_bytes, chunk_bytes, queue_bytes;
