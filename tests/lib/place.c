@@ -1,6 +1,7 @@
 #include "tests/lib/place.h"
 
 #include <dirent.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -299,12 +300,19 @@ int fixture_set_up(void **state)
     return length < 0 ? -1 : ph_monitor_create(PH_KEEPER_PATH, false, &fixture->monitor, &error);
 }
 
+static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *where)
+{
+    (void)status;
+    (void)kind;
+    (void)where;
+    return remove(path);
+}
+
 int fixture_tear_down(void **state)
 {
     struct fixture *fixture = *state;
     ph_monitor_destroy(fixture->monitor);
-    unlink(fixture->file);
-    rmdir(fixture->dir);
+    (void)nftw(fixture->dir, remove_one, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     ph_free(fixture);
     return 0;
 }
