@@ -38,14 +38,15 @@ static void draw_phase(struct ph_grid *cell, const struct ph_json *move,
                 ph_json_str(move, "phase"));
 }
 
-/* A large state is copied piece by piece. A small one goes at once, so its phases are its progress.
- */
+/* A large state is copied piece by piece, and may wait for that with a known size. A small one goes
+ * at once, so its phases are its progress. */
 static void draw_progress(struct ph_grid *cell, const struct ph_json *move,
                           const struct ph_model *model)
 {
     (void)model;
     struct ph_share share = {ph_json_uint(move, "sent_bytes", 0), ph_json_uint(move, "bytes", 0)};
-    if (!share.part)
+    bool waits = share.whole && ph_json_is(move, "phase", "standby");
+    if (!share.part && !waits)
         share = (struct ph_share){phase_of(move)->steps, STEPS};
     ph_grid_bar(cell, 0, 0, cell->cols, (uint16_t)phase_of(move)->style, share);
 }
