@@ -274,13 +274,24 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
         hold_still(hub, move);
 }
 
+/* A line of copies may take many minutes, so `migrations pause` ends it. */
+static bool cancel_if_paused(struct ph_hub *hub, struct ph_transfer *move)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!move->turn.bytes || cluster->moves.order == PH_MOVES_RESUME ||
+        ph_move_is_urgent(hub, move->entry, cluster->members[move->member]))
+        return false;
+    ph_move_cancel(hub, move, "moves were paused before its turn");
+    return true;
+}
+
 void ph_moves_work_ready(struct ph_hub *hub)
 {
     struct ph_transfer *move;
     unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
     while (left-- && (move = ph_moves_next_ready(hub))) {
         ph_entries_prefetch_ready(&hub->cluster->moves.ready);
-        if (ph_pacing_parks(hub, move))
+        if (cancel_if_paused(hub, move) || ph_pacing_parks(hub, move))
             continue;
         if (move->crowded)
             hub->cluster->moves.retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;

@@ -44,8 +44,7 @@ struct ph_turns {
 void ph_turns_init(struct ph_turns *);
 void ph_turns_look(struct ph_hub *, struct ph_hub_timer *); /* fires while a line is not empty */
 
-/* Then no further hot move should begin: it would only stand by, where `migrations pause` does not
- * stop it. */
+/* Then no further hot move should begin: its standby instance would only wait. */
 bool ph_turns_line_is_long(const struct ph_turns *);
 
 /* The child was saved for a copy of `move->bytes`. False: the move has joined the line. */

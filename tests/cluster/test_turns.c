@@ -9,6 +9,8 @@
 
 #include "engine/cluster/move_copy.h"
 
+#define COPIED "migration=hot hot.precopy=100K "
+
 enum { SOURCE, TARGET };
 enum { COPY_MS = 6000, RATE = 500, STATE_BYTES = COPY_MS * RATE };
 
@@ -18,15 +20,20 @@ static struct ph_cluster *half(struct fake_cluster *c, unsigned node)
 }
 
 /* The children run on the source. Its link to the target is slow. */
-static struct fake_cluster *create(unsigned nodes, const char *ids)
+static struct fake_cluster *create_with(unsigned nodes, const char *options, const char *ids)
 {
-    struct fake_cluster *c = fc_create_settled(nodes, "migration=hot hot.precopy=100K");
+    struct fake_cluster *c = fc_create_settled(nodes, options);
     fc_start(c, SOURCE, ids);
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, ids, "n1"), 1000), 0);
     fc_settle(c);
     c->ballast = STATE_BYTES;
     c->pipes[SOURCE][TARGET].rate = RATE;
     return c;
+}
+
+static struct fake_cluster *create(unsigned nodes, const char *ids)
+{
+    return create_with(nodes, COPIED, ids);
 }
 
 /* Nothing is left of any turn. */
@@ -233,7 +240,7 @@ static void node_that_leaves_waits_for_no_room(void **state)
     fc_destroy(c);
 }
 
-/* They would have standby instances all the time, and a pause would not stop them. */
+/* They would have standby instances all the time. */
 static void no_hot_move_begins_behind_a_long_line(void **state)
 {
     (void)state;
@@ -248,6 +255,28 @@ static void no_hot_move_begins_behind_a_long_line(void **state)
     fc_run(c, 1500);
     assert_null(fake_child(fc_hub(c, SOURCE), "cold"));
     fc_destroy(c);
+}
+
+/* The copy under way ends. A child that an operator has sent there is not held. */
+static void pause_ends_the_line(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a-[1..6]");
+    (void)fc_drain(c, SOURCE, "n1", true);
+    fc_run(c, 1000);
+    assert_int_equal(count_in(c, PH_MOVE_PREPARING), 5);
+    assert_int_equal(stage_of(c, "a-1"), PH_COPY_IN_LINE);
+    (void)fc_pin(c, SOURCE, "a-1", "n2");
+    assert_int_equal(fc_wait(c, fc_moves(c, TARGET, PH_MOVES_PAUSE), 1000), 0);
+    fc_run(c, 4 * (uint64_t)COPY_MS);
+    assert_int_equal(fc_local(c, TARGET), 2);
+    assert_int_equal(fc_where(c, "a-1"), TARGET);
+    assert_int_equal(fake_count_records(fc_hub(c, SOURCE), "move_aborted"), 4);
+    assert_int_equal(half(c, SOURCE)->moves.out + half(c, TARGET)->moves.in, 0);
+    (void)fc_moves(c, TARGET, PH_MOVES_RESUME);
+    fc_run(c, 4 * (uint64_t)COPY_MS + 1000);
+    assert_int_equal(fc_local(c, TARGET), 6);
+    end(c);
 }
 
 /* No child arrives for far longer than a standby instance waits otherwise. */
@@ -323,6 +352,41 @@ static void children_in_line_outlive_their_target(void **state)
     end(c);
 }
 
+/* The others take its children over, and their standby instances do not get in the way. */
+static void fence_ends_the_line(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        create_with(3, COPIED "partition=majority hot.retention=1ms", "first second");
+    (void)line_up(c);
+    fc_split(c, 1u << SOURCE);
+    fc_run(c, 15000);
+    assert_int_equal(half(c, SOURCE)->moves.out, 0);
+    assert_int_equal(fc_where(c, "first"), TARGET);
+    assert_int_equal(fc_where(c, "second"), TARGET);
+    fc_heal(c);
+    fc_settle(c);
+    fc_assert_at_rest(c);
+    end(c);
+}
+
+/* It has stood by in vain, and is a replica again without a new start. */
+static void replica_outlives_its_place_in_line(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        create_with(2, COPIED "redundancy=replica replica.model=active_passive", "first second");
+    size_t starts = c->nodes[TARGET]->starts;
+    (void)line_up(c);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "second", "n1"), 1000), 0);
+    fc_run(c, COPY_MS);
+    fc_settle(c);
+    assert_true(came_unchanged(c, "first"));
+    assert_int_equal(fc_replicas(c, "second", false), 1u << TARGET);
+    assert_int_equal(c->nodes[TARGET]->starts, starts);
+    end(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,11 +400,14 @@ int main(void)
         cmocka_unit_test(full_target_is_not_waited_for_without_end),
         cmocka_unit_test(node_that_leaves_waits_for_no_room),
         cmocka_unit_test(no_hot_move_begins_behind_a_long_line),
+        cmocka_unit_test(pause_ends_the_line),
         cmocka_unit_test(standby_waits_behind_a_long_copy),
         cmocka_unit_test(child_goes_elsewhere_at_once),
         cmocka_unit_test(stuck_save_does_not_hold_the_line),
         cmocka_unit_test(overdue_drain_takes_no_turns),
         cmocka_unit_test(children_in_line_outlive_their_target),
+        cmocka_unit_test(fence_ends_the_line),
+        cmocka_unit_test(replica_outlives_its_place_in_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
