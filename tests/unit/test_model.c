@@ -39,6 +39,25 @@ static void the_time_left_follows_the_pace(void **state)
     ph_model_fini(&model);
 }
 
+/* Its count stands still until the last child is pinned. That of a drain has no such limit. */
+static void the_pace_of_a_large_migrate_counts_once_its_count_falls(void **state)
+{
+    (void)state;
+    struct ph_model model;
+    ph_model_init(&model);
+    take_status(&model, 1000, "{\"migrating\":16400}");
+    take_status(&model, 40000, "{\"migrating\":16300}");
+    assert_true(ph_model_moves_may_be_more(&model));
+    assert_int_equal(ph_model_moves_left(&model), UINT64_MAX);
+    take_status(&model, 41000, "{\"migrating\":15300}");
+    assert_false(ph_model_moves_may_be_more(&model));
+    assert_int_equal(ph_model_moves_left(&model), 15300);
+    take_status(&model, 50000, "{\"migrating\":20300}");
+    take_status(&model, 54000, "{\"migrating\":16300}");
+    assert_int_equal(ph_model_moves_left(&model), 16300);
+    ph_model_fini(&model);
+}
+
 /* Many small children have set a pace that a large one does not keep. */
 static void the_time_left_covers_the_longest_copy(void **state)
 {
@@ -59,6 +78,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_time_left_follows_the_pace),
+        cmocka_unit_test(the_pace_of_a_large_migrate_counts_once_its_count_falls),
         cmocka_unit_test(the_time_left_covers_the_longest_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

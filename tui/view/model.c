@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/limits.h"
+
+enum { JITTER = 512 }; /* of the count of a large `migrate`, which pins more as others arrive */
 
 void ph_model_init(struct ph_model *model)
 {
@@ -56,12 +59,21 @@ int64_t ph_model_wall_ms(const struct ph_model *model)
     return model->at_ms ? model->at_ms : model->zero_ms + (int64_t)model->now_ms;
 }
 
+bool ph_model_moves_may_be_more(const struct ph_model *model)
+{
+    return ph_model_uint(model, "migrating") >= PH_JOB_MOVES - JITTER &&
+           model->most_migrating <= PH_JOB_MOVES + JITTER;
+}
+
 static void note_moves(struct ph_model *model, uint64_t migrating)
 {
-    if (migrating && migrating <= model->most_migrating)
-        return;
-    model->most_migrating = migrating;
-    model->most_migrating_ms = model->now_ms;
+    bool anew = !migrating || migrating > model->most_migrating;
+    if (anew)
+        model->most_migrating = migrating;
+    if (anew || ph_model_moves_may_be_more(model)) {
+        model->paced_from = migrating;
+        model->paced_from_ms = model->now_ms;
+    }
 }
 
 static uint64_t longest_copy_ms(const struct ph_data *moves)
@@ -77,10 +89,10 @@ static uint64_t longest_copy_ms(const struct ph_data *moves)
 uint64_t ph_model_moves_left(const struct ph_model *model)
 {
     uint64_t left = ph_model_uint(model, "migrating");
-    if (left >= model->most_migrating || ph_model_flag(model, "paused"))
+    if (left >= model->paced_from || ph_model_flag(model, "paused"))
         return UINT64_MAX;
     uint64_t paced_ms =
-        (model->status_ms - model->most_migrating_ms) * left / (model->most_migrating - left);
+        (model->status_ms - model->paced_from_ms) * left / (model->paced_from - left);
     uint64_t copy_ms = longest_copy_ms(model->data[PH_SLOT_MOVES]);
     return paced_ms > copy_ms ? paced_ms : copy_ms;
 }

@@ -64,8 +64,9 @@ struct ph_model {
     /* Longest remaining time seen for the lock that holds the gate; the whole of its bar. */
     uint64_t lock_whole_ms;
     char lock_holder[PH_NAME_MAX + 1];
-    /* The most children that had to move since none had to, and when that was seen. */
-    uint64_t most_migrating, most_migrating_ms;
+    /* The most children that had to move since none had to. */
+    uint64_t most_migrating;
+    uint64_t paced_from, paced_from_ms; /* their count when it began to fall, and that time */
 
     /* By the operator. */
     bool paused;
@@ -98,5 +99,7 @@ uint64_t ph_model_lock_left(const struct ph_model *);
 /* Time until all children are where they belong, at the pace so far, but no less than the copy of a
  * large state still takes. UINT64_MAX: not known. */
 uint64_t ph_model_moves_left(const struct ph_model *);
+/* Does the count stand at the most that a `migrate` has under way? Then it tells no pace. */
+bool ph_model_moves_may_be_more(const struct ph_model *);
 
 #endif

@@ -183,8 +183,11 @@ static void draw_total(struct ph_grid *grid, const struct ph_model *model)
                     model->at_ms ? "the arrivals until then" : "every child is where it belongs");
         return;
     }
-    ph_text_printf(&text, "%s of %s left", ph_human_short(left, PH_HUMAN),
-                   ph_human_short(all, PH_HUMAN));
+    if (ph_model_moves_may_be_more(model))
+        ph_text_printf(&text, "%s or more left", ph_human_short(left, PH_HUMAN));
+    else
+        ph_text_printf(&text, "%s of %s left", ph_human_short(left, PH_HUMAN),
+                       ph_human_short(all, PH_HUMAN));
     if (left_ms != UINT64_MAX)
         ph_text_printf(&text, ", about %s", ph_human_duration(left_ms, PH_HUMAN));
     int bar = grid->cols > 50 ? grid->cols - 40 : 8;
