@@ -359,6 +359,14 @@ bool ph_entry_is_edit_of(const struct ph_entry *entry, uint64_t clock)
     return from && from <= clock && clock <= entry->clock;
 }
 
+/* The next child of an id is a new one, unless its row has overtaken the stop, or the start. That
+ * is asked at both: a move that the stop has crossed leaves an instance younger than the stop. */
+static bool is_new_child(const struct ph_entry *entry, const struct ph_intent *intent)
+{
+    bool returns = entry->clock && !ph_entry_spec_rcu(entry) && !ph_entry_first_rcu(entry);
+    return (!intent->spec || returns) && entry->seen_epoch <= intent->version.clock;
+}
+
 static void take_want(struct ph_directory *directory, struct ph_entry *entry,
                       const struct ph_intent *intent, uint64_t now_ms)
 {
@@ -369,8 +377,7 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     if (known && !again)
         note_change(entry, wanted, intent->version.clock);
     entry->first = !known;
-    /* The next child of that id is a new one, unless its row has overtaken the stop. */
-    entry->ran &= wanted || entry->seen_epoch > intent->version.clock;
+    entry->ran = entry->ran && !is_new_child(entry, intent);
     entry->written &= intent->version.clock == entry->clock;
     __atomic_store_n(&entry->clock, intent->version.clock, __ATOMIC_RELAXED);
     const struct ph_terms terms = {

@@ -37,15 +37,24 @@ static int check_drain(struct ph_hub *hub, const struct ph_event *event, struct 
                               "there is no other node that could take its children");
 }
 
+/* What stays was not forced to move, whatever the deadline has counted. */
+static uint64_t settle_forced(struct ph_member *member)
+{
+    uint64_t forced = atomic_load_explicit(&member->drain->forced, memory_order_relaxed);
+    forced -= forced < member->undrained ? forced : member->undrained;
+    atomic_store_explicit(&member->drain->forced, forced, memory_order_relaxed);
+    return forced;
+}
+
 static void answer(struct ph_hub *hub, struct ph_member *member, int code, const char *why)
 {
+    uint64_t forced = member->drain ? settle_forced(member) : 0;
     if (member->drain)
         ph_hooks_tell(hub, PH_HOOK_DRAIN_COMPLETED, PH_HOOK_TEXT("member", member->info.name),
                       PH_HOOK_NUMBER("moved", atomic_load_explicit(&member->drain->changed,
                                                                    memory_order_relaxed)),
-                      PH_HOOK_NUMBER("forced", atomic_load_explicit(&member->drain->forced,
-                                                                    memory_order_relaxed)),
-                      PH_HOOK_NUMBER("left", member->undrained), PH_HOOK_TEXT("reason", why));
+                      PH_HOOK_NUMBER("forced", forced), PH_HOOK_NUMBER("left", member->undrained),
+                      PH_HOOK_TEXT("reason", why));
     if (code)
         ph_hub_finish_op(hub, member->drain, code, why);
     else
@@ -116,15 +125,6 @@ static bool lacks_targets(const struct ph_hub *hub, struct ph_member *member)
     return hub->now_ms >= member->targets_ms + 2 * hub->cluster->dead_after_ms;
 }
 
-/* What stays was not forced to move, whatever the deadline has counted. */
-static void give_up(struct ph_hub *hub, struct ph_member *member, const char *why)
-{
-    uint64_t forced = atomic_load_explicit(&member->drain->forced, memory_order_relaxed);
-    forced -= forced < member->undrained ? forced : member->undrained;
-    atomic_store_explicit(&member->drain->forced, forced, memory_order_relaxed);
-    end_drain(hub, member, PH_EFAILED, why);
-}
-
 /* Does the drained node know of the drain, and has its log arrived up to then? */
 static bool has_told_all(const struct ph_member *member)
 {
@@ -171,9 +171,9 @@ void ph_cluster_check_drains(struct ph_hub *hub)
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
         else if (alone)
-            give_up(hub, member, no_target);
+            end_drain(hub, member, PH_EFAILED, no_target);
         else if (has_told_all(member) && is_stuck(hub, member))
-            give_up(hub, member, placed ? no_fit : no_primary);
+            end_drain(hub, member, PH_EFAILED, placed ? no_fit : no_primary);
     }
 }
 

@@ -88,6 +88,48 @@ static void second_drain_keeps_a_deadline_that_has_passed(void **state)
     }
 }
 
+/* It is taken back on the node that was asked, or on another one. */
+static void children_that_stay_were_not_forced(void **state)
+{
+    (void)state;
+    for (unsigned asked = TARGET; asked <= THIRD; asked++) {
+        struct fake_cluster *c = begin(3, "move.in_flight=1", "a-[1..60]");
+        c->pipes[SOURCE][TARGET].late_ms = c->pipes[SOURCE][THIRD].late_ms = 100;
+        assert_int_equal(fc_wait(c, fc_moves(c, TARGET, PH_MOVES_PAUSE), 1000), 0);
+        struct ph_op *drain = fc_drain_within(c, TARGET, "n1", 500);
+        fc_run(c, 1000);
+        (void)fc_drain(c, asked, "n1", false);
+        assert_int_equal(fc_wait(c, drain, 1000), PH_ESUPERSEDED);
+        assert_in_range(drain->changed, 1, 5);
+        assert_int_equal(drain->forced, drain->changed);
+        fc_destroy(c);
+    }
+}
+
+/* The stop crosses the moves at each of their steps. No start of the next children is a takeover,
+ * so those that fail are taken back. */
+static void children_after_a_stop_amid_moves_are_new(void **state)
+{
+    (void)state;
+    for (unsigned ms = 0; ms < 12; ms++) {
+        struct fake_cluster *c = begin(3, ms % 2 ? "migration=hot" : "", "a-[1..12]");
+        c->pipes[THIRD][TARGET].late_ms = 5;
+        (void)fc_pin(c, SOURCE, "a-[1..12]", "n2");
+        fc_run(c, ms / 2);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, THIRD), "a-[1..12]"), 1000), 0);
+        fc_settle(c);
+        for (unsigned node = 0; node < 3; node++)
+            c->nodes[node]->fails_all = true;
+        assert_int_not_equal(fc_wait(c, fake_start(fc_hub(c, THIRD), "a-[1..12]", ""), 1000), 1);
+        fc_run(c, 100);
+        for (unsigned node = 0; node < 3; node++) {
+            assert_int_equal(fc_hub(c, node)->hub.cluster->takeovers, 0);
+            assert_int_equal(fc_local(c, node), 0);
+        }
+        fc_destroy(c);
+    }
+}
+
 /* The drained node is not lost because the asked one leaves. */
 static void drain_outlives_the_node_that_was_asked(void **state)
 {
@@ -369,6 +411,8 @@ int main(void)
         cmocka_unit_test(limit_in_flight_gives_way_on_an_ending_node),
         cmocka_unit_test(pinned_children_go_before_a_throttled_drain),
         cmocka_unit_test(second_drain_keeps_a_deadline_that_has_passed),
+        cmocka_unit_test(children_that_stay_were_not_forced),
+        cmocka_unit_test(children_after_a_stop_amid_moves_are_new),
         cmocka_unit_test(drain_outlives_the_node_that_was_asked),
         cmocka_unit_test(drain_fails_when_its_last_target_is_lost),
         cmocka_unit_test(drain_outlasts_short_restarts_of_its_target),
