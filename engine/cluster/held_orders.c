@@ -33,6 +33,7 @@ static struct ph_event *move_out(struct ph_event *event)
     } else {
         held->place = event->place;
         event->place.ids = (struct ph_ids){0};
+        event->place.missing = NULL;
     }
     return held;
 }

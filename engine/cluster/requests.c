@@ -219,11 +219,12 @@ bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     if (!why && member && ph_rules_exist(spec) && ph_members_rcu(hub)->has_traits &&
         !ph_member_may_run(&member->info, spec, NULL))
         why = "its on= or not_on= does not allow that node: change them first";
-    if (!spec || why) {
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, spec ? PH_EREFUSED : PH_ENOTFOUND,
-                      spec ? why : "no such child");
+    if (!spec)
+        ph_job_settle_absent(hub, job, id);
+    else if (why)
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, why);
+    if (!spec || why)
         return false;
-    }
     bool same = ph_entry_pin(entry) == pin;
     job->has_pinned = true;
     /* A new version of the pin voids a refusal. Not too often: a try may pause the child. */

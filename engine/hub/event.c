@@ -89,6 +89,7 @@ static void release_target(struct ph_event *event)
 
 static void release_place(struct ph_event *event)
 {
+    ph_id_set_destroy(event->place.missing);
     ph_ids_fini(&event->place.ids);
 }
 

@@ -73,7 +73,7 @@ struct ph_job {
      * id's, borrowed, or NULL. */
     struct ph_spec *recalled;
     struct ph_id_set *may_return; /* of the same two: see struct ph_return */
-    struct ph_id_set *missing;    /* stop: see ph_hub_stop_selected; NULL: any id may be */
+    struct ph_id_set *missing;    /* see ph_hub_stop_selected; NULL: any id may be */
     /* Spec that the last child had, and the one that replaced it. */
     struct ph_spec *replaced, *successor;
     const struct ph_kind *kind;

@@ -391,15 +391,12 @@ static int refuse_node(const char *node, struct ph_error *error)
                         node);
 }
 
-static int pin(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph_move_mode mode,
-               struct ph_op **op)
+static struct ph_event *pin_event(struct ph_ids *ids)
 {
     struct ph_event *event = ph_event_create(PH_EVENT_PIN);
     event->place.ids = *ids;
     *ids = (struct ph_ids){0};
-    copy_name(event->place.node, node);
-    event->place.mode = mode;
-    return post_for(hub, event, node ? "migrate" : "unpin", &event->place.ids, op);
+    return event;
 }
 
 int ph_migrate(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph_move_mode mode,
@@ -410,13 +407,24 @@ int ph_migrate(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph
                             "mode %d: use PH_MOVE_ANY, PH_MOVE_HOT or PH_MOVE_COLD", (int)mode);
     if (!ph_name_is_valid(node) || !is_member(hub, node))
         return refuse_node(node, error);
-    int rc = pin(hub, ids, node, mode, op);
+    struct ph_event *event = pin_event(ids);
+    copy_name(event->place.node, node);
+    event->place.mode = mode;
+    int rc = post_for(hub, event, "migrate", &event->place.ids, op);
     return rc ? ph_error_set(error, rc, "too many requests wait in the hub's queue") : 0;
 }
 
 int ph_unpin(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
 {
-    return pin(hub, ids, NULL, PH_MOVE_ANY, op);
+    return ph_hub_unpin_selected(hub, ids, NULL, op);
+}
+
+int ph_hub_unpin_selected(struct ph_hub *hub, struct ph_ids *ids, struct ph_id_set *missing,
+                          struct ph_op **op)
+{
+    struct ph_event *event = pin_event(ids);
+    event->place.missing = missing;
+    return post_for(hub, event, "unpin", &event->place.ids, op);
 }
 
 static bool is_drained(struct ph_hub *hub, const char *node)

@@ -156,10 +156,13 @@ PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, struct ph_ids *, const stru
  * what this one lacks. The hub then finds out. */
 PH_MUST_CHECK int ph_hub_check_kind(struct ph_hub *, const struct ph_spec *, struct ph_error *);
 
-/* ph_stop for children that the caller has looked up. Only those in `missing`, which is moved, fail
- * if they do not exist at their turn. The others have ended since, as was asked. */
+/* ph_stop and ph_unpin for children that the caller has looked up. Only those in `missing`, which
+ * is moved, fail if they do not exist at their turn. The others have ended since, so nothing is
+ * left to do. */
 PH_MUST_CHECK int ph_hub_stop_selected(struct ph_hub *, struct ph_ids *, struct ph_id_set *missing,
                                        struct ph_op **op);
+PH_MUST_CHECK int ph_hub_unpin_selected(struct ph_hub *, struct ph_ids *, struct ph_id_set *missing,
+                                        struct ph_op **op);
 
 /* ph_unlock for one who had the lock at `taken_ms`: a later one with its name stays. */
 PH_MUST_CHECK int ph_hub_unlock_own(struct ph_hub *, const char *name, uint64_t taken_ms,

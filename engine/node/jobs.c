@@ -717,6 +717,8 @@ void ph_hub_on_target(struct ph_hub *hub, struct ph_event *event)
     if (pin) {
         memcpy(job->node, event->place.node, sizeof job->node);
         job->mode = event->place.mode;
+        job->missing = event->place.missing;
+        event->place.missing = NULL;
     } else {
         job->signal = event->target.signal;
         job->at_a_time = (uint32_t)event->target.at_a_time;

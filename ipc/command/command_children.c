@@ -348,17 +348,12 @@ int ph_command_start(struct ph_session *session, const struct ph_args *args)
 
 static int stop(struct ph_session *session, const struct ph_args *args)
 {
-    struct ph_target target;
     struct ph_ids ids = {0};
     struct ph_id_set *missing = NULL;
     struct ph_op *op = NULL;
-    int rc = ph_session_init_target(session, args, args->word_count, PH_PAST_NONE, &target);
+    int rc = ph_session_select(session, args, &ids, &missing);
     if (rc < 0)
         return rc;
-    rc = ph_target_ids_and_absent(&target, false, &ids, &missing);
-    ph_target_fini(&target);
-    if (rc < 0)
-        return ph_session_refuse(session, NULL, rc, NULL);
     if (session->place.configuration)
         ph_configuration_prepare_stop(session->place.lines, session, &ids);
     rc = ph_hub_stop_selected(session->hub, &ids, missing, ph_args_op(args, &op));

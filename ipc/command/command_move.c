@@ -83,16 +83,18 @@ int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
 
 int ph_command_unpin(struct ph_session *session, const struct ph_args *args)
 {
-    struct ph_hub *hub;
     struct ph_ids ids = {0};
+    struct ph_id_set *missing = NULL;
     struct ph_op *op = NULL;
-    int rc = ph_session_targets(session, args, args->word_count, &hub, &ids);
+    int rc = ph_session_select(session, args, &ids, &missing);
     if (rc < 0)
         return rc;
-    if (ph_hub_directory(hub))
-        rc = ph_unpin(hub, &ids, ph_args_waits(args) ? &op : NULL);
-    else
-        op = unchanged(hub, "unpin", &ids);
+    if (ph_hub_directory(session->hub)) {
+        rc = ph_hub_unpin_selected(session->hub, &ids, missing, ph_args_waits(args) ? &op : NULL);
+    } else {
+        op = unchanged(session->hub, "unpin", &ids);
+        ph_id_set_destroy(missing);
+    }
     ph_ids_fini(&ids);
     return ph_session_outcome(session, NULL, rc, op, "unpinned", ph_args_timeout(args, UINT64_MAX));
 }

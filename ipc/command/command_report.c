@@ -267,6 +267,18 @@ int ph_session_targets(struct ph_session *session, const struct ph_args *args, s
     return find_targets(session, args, count, PH_PAST_NONE, hub, ids);
 }
 
+int ph_session_select(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
+                      struct ph_id_set **missing)
+{
+    struct ph_target target;
+    int rc = ph_session_init_target(session, args, args->word_count, PH_PAST_NONE, &target);
+    if (rc < 0)
+        return rc;
+    rc = ph_target_ids_and_absent(&target, false, ids, missing);
+    ph_target_fini(&target);
+    return rc < 0 ? ph_session_refuse(session, NULL, rc, NULL) : 0;
+}
+
 int ph_session_past_targets(struct ph_session *session, const struct ph_args *args,
                             enum ph_target_past past, struct ph_hub **hub, struct ph_ids *ids)
 {

@@ -27,7 +27,10 @@ bool ph_args_waits(const struct ph_args *);
 /* The ids that the first `count` words and `where` select. */
 PH_MUST_CHECK int ph_session_targets(struct ph_session *, const struct ph_args *, size_t count,
                                      struct ph_hub **hub, struct ph_ids *ids);
-/* The same for all words, including children that do not run any more. */
+/* The same for all words. `missing` gets the ids that name no child, see ph_hub_stop_selected. */
+PH_MUST_CHECK int ph_session_select(struct ph_session *, const struct ph_args *, struct ph_ids *ids,
+                                    struct ph_id_set **missing);
+/* The ids of all words, including children that do not run any more. */
 PH_MUST_CHECK int ph_session_past_targets(struct ph_session *, const struct ph_args *,
                                           enum ph_target_past, struct ph_hub **hub,
                                           struct ph_ids *ids);

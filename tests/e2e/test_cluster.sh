@@ -92,6 +92,17 @@ expect_code 3 on n1 'migrate w-7 to n9'
 expect_code 3 on n1 'children node:n9'
 on n1 migrations | grep -q '^w-7	' || fail "migrations"
 
+# Nothing is left to unpin of a child that is stopped after it was selected.
+on n1 'start brief-[1..3] module=counter' 'migrate brief-* to n1' >/dev/null || fail "brief"
+on n2 'wait count(brief-*) = 3' 'lock name=late priority=20' >/dev/null || fail "lock"
+on n2 'unpin brief-*' >"$DIR/unpinned" &
+UNPIN=$!
+on n2 'wait held = 1' || fail "the unpin does not wait"
+on n1 'stop brief-*' >/dev/null || fail "stop"
+on n2 'wait count(brief-*) = 0' 'unlock name=late' >/dev/null || fail "unlock"
+wait "$UNPIN" || fail "unpin of stopped children: $(cat "$DIR/unpinned")"
+expect_code 3 on n2 'unpin brief-1'
+
 # A plan says what a drain then does; a drained node is empty until it is taken back.
 on n1 'plan drain n2' 2>"$DIR/err" | sort >"$DIR/plan"
 [ "$(wc -l <"$DIR/plan")" = "$(on n1 'count node:n2')" ] || fail "plan drain n2"
