@@ -343,6 +343,7 @@ static void apply(struct ph_hub *hub, const bool *keep)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool was[PH_MEMBERS_MAX] = {0}, fresh[PH_MEMBERS_MAX] = {0};
+    ph_members_void_ended(hub);
     cluster->in_view = 0;
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];

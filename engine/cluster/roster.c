@@ -43,18 +43,18 @@ void ph_member_fini(struct ph_member *member)
     ph_free(member);
 }
 
-/* A member stays for `dead-after` at least, so that what was sent to it has found its new way. */
+/* A member stays for `dead-after` at least, so that what was sent to it has found its new way. Its
+ * placements are no reason, since they outlast the takeover of its children. Nor is a vote that no
+ * quorum needs. */
 static bool is_needed(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
     bool here = member->info.in_view || member->info.peer || member->link_peer || member->dropped;
     bool votes = member->counted || member->trustee ||
                  (ph_rule_applies(&hub->options) && ph_rule_counts(&member->presence));
-    bool has_children = ph_directory_placed(cluster->directory, member->slot) ||
-                        ph_directory_replicas(cluster->directory, member->slot);
     bool awaited = member->drain || member->outcomes_first ||
                    (member->heard_ms && hub->now_ms < member->heard_ms + cluster->dead_after_ms);
-    return here || votes || has_children || awaited;
+    return here || (votes && ph_cluster_needs_quorum(hub)) || awaited;
 }
 
 /* One that has left goes before one that is down. Members from a journal or a hello were never
@@ -94,6 +94,22 @@ static bool has_room_for(const struct ph_hub *hub, uint64_t generation)
 static void void_reports(struct ph_hub *hub, uint16_t slot)
 {
     ph_directory_void_before(hub->directory, slot, ph_directory_next_round(hub->directory, slot));
+}
+
+/* Each node that dies under a name of its own would leave a row for each of its children. */
+void ph_members_void_ended(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (cluster->by_state[PH_STATE_UNKNOWN])
+        return;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        struct ph_member *member = cluster->members[slot];
+        if (!member->gone || member->info.in_view || member->info.peer ||
+            hub->now_ms < member->gone_ms + cluster->dead_after_ms)
+            continue;
+        void_reports(hub, slot);
+        ph_sync_forget(member); /* it may only have seemed to end, and then sends its log anew */
+    }
 }
 
 static void replace(struct ph_hub *hub, struct ph_member *former, struct ph_member *member)

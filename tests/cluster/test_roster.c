@@ -137,6 +137,98 @@ static void crashed_nodes_make_room_last(void **state)
     fc_destroy(c);
 }
 
+static uint64_t count_rows(struct fake_cluster *c)
+{
+    const struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
+    uint64_t rows = 0;
+    for (uint16_t slot = 0; slot < cluster->count; slot++)
+        rows += ph_directory_placed(cluster->directory, slot) +
+                ph_directory_replicas(cluster->directory, slot);
+    return rows;
+}
+
+/* The next node that joins finds none of them. */
+static void rows_of_killed_nodes_do_not_pile_up(void **state)
+{
+    (void)state;
+    const char *const options[] = {"", "redundancy=replica"};
+    for (size_t i = 0; i < PH_COUNT_OF(options); i++) {
+        struct fake_cluster *c = create(options[i], false);
+        fc_start(c, 0, "b-[1..30]");
+        fc_settle(c);
+        uint64_t rows = count_rows(c);
+        pass_guests(c, FREE_SLOTS - 1, true);
+        fc_run(c, fc_hub(c, 0)->hub.cluster->dead_after_ms);
+        assert_true(count_rows(c) > rows);
+        begin_guest(c);
+        fc_settle(c);
+        assert_int_equal(count_rows(c), rows);
+        fc_destroy(c);
+    }
+}
+
+/* They may only be cut off, so their rows stay. Here these are the only ones that can go. */
+static void silent_nodes_with_rows_make_room(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", false);
+    struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
+    fc_start(c, 0, "b-[1..30]");
+    for (uint16_t slot = 2; slot < cluster->count; slot++)
+        cluster->members[slot]->link_peer = UINT64_MAX;
+    for (unsigned i = 0; i < FREE_SLOTS + 2; i++) {
+        begin_guest(c);
+        fc_settle(c);
+        fc_kill(c, GUEST, true);
+        fc_run(c, 2 * cluster->dead_after_ms);
+    }
+    fc_settle(c);
+    assert_true(knows(c, 0, "down0"));
+    assert_true(count_rows(c) > 2 * (uint64_t)30);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "member_refused"), 0);
+    fc_assert_listed_everywhere(c, "b-[1..30]");
+    fc_destroy(c);
+}
+
+/* A firewall has rejected its calls. Its log has not changed meanwhile, but is needed again. */
+static void node_that_seemed_to_have_ended_returns(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", false);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a-[1..6]", "n2"), 1000), 0);
+    fc_settle(c);
+    fc_split(c, 1u << 1);
+    fc_refuse(c, 0, 1);
+    fc_run(c, 2 * fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    fc_begin(c, GUEST, "");
+    fc_link(c, 0, GUEST);
+    assert_true(fc_settle_some(c, 1u | 1u << GUEST, 2, 10000));
+    assert_int_equal(count_rows(c), 6);
+    assert_int_equal(ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->sync.log_hi, 0);
+    fc_heal(c);
+    fc_link_all(c);
+    fc_settle(c);
+    fc_assert_listed_everywhere(c, "a-[1..6]");
+    fc_destroy(c);
+}
+
+/* The node that is left has no quorum until another one returns. */
+static void rows_stay_until_their_children_are_taken_over(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    fc_start(c, 0, "b-[1..30]");
+    fc_settle(c);
+    fc_kill(c, 1, false);
+    fc_kill(c, GUEST, false);
+    fc_run(c, 3 * fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_non_null(strstr(fake_last(fc_hub(c, 0), "child_taken_over", NULL)->text, "from n3"));
+    fc_destroy(c);
+}
+
 /* The newcomer would get a slot, so it has a plan. */
 static void join_is_planned_with_a_full_roster(void **state)
 {
@@ -166,6 +258,10 @@ int main(void)
         cmocka_unit_test(crashed_node_outlasts_those_that_left),
         cmocka_unit_test(journal_keeps_the_latest_members),
         cmocka_unit_test(crashed_nodes_make_room_last),
+        cmocka_unit_test(rows_of_killed_nodes_do_not_pile_up),
+        cmocka_unit_test(silent_nodes_with_rows_make_room),
+        cmocka_unit_test(node_that_seemed_to_have_ended_returns),
+        cmocka_unit_test(rows_stay_until_their_children_are_taken_over),
         cmocka_unit_test(join_is_planned_with_a_full_roster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

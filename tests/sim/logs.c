@@ -114,6 +114,13 @@ static void check_row(struct sim_hub *hub, const struct ph_member *member,
              expected ? (unsigned long long)row->epoch : 0);
 }
 
+/* Then its log may be dropped, as a whole and with all rows. */
+static bool has_ended(const struct sim *sim, const struct sim_log *log)
+{
+    const struct sim_hub *hub = sim->nodes[log->node].hub;
+    return !hub || hub->generation != log->generation;
+}
+
 static void check_member(struct sim_hub *hub, const struct ph_member *member)
 {
     struct sim *sim = hub->node->sim;
@@ -123,9 +130,6 @@ static void check_member(struct sim_hub *hub, const struct ph_member *member)
     uint64_t before = same ? seen->logs[member->slot].hi : 0;
     if ((same && before == hi) || member->sync.log_round)
         return;
-    if (hi < before)
-        sim_fail(sim, "%s had %s's log up to %llu, and now up to %llu", hub->node->name,
-                 member->info.name, (unsigned long long)before, (unsigned long long)hi);
     seen->logs[member->slot].generation = generation;
     seen->logs[member->slot].hi = hi;
     const struct sim_log *log = find_log(sim, member->info.name, generation);
@@ -134,7 +138,11 @@ static void check_member(struct sim_hub *hub, const struct ph_member *member)
                  (unsigned long long)generation, member->info.name);
         return;
     }
-    for (unsigned id = 0; is_end(log, hi) && id < sim->config.ids; id++)
+    bool dropped = hi == 0 && has_ended(sim, log);
+    if (hi < before && !dropped)
+        sim_fail(sim, "%s had %s's log up to %llu, and now up to %llu", hub->node->name,
+                 member->info.name, (unsigned long long)before, (unsigned long long)hi);
+    for (unsigned id = 0; (dropped || is_end(log, hi)) && id < sim->config.ids; id++)
         if (!may_be_left_out(sim, &log->rows[id], hi))
             check_row(hub, member, row_at(&log->rows[id], hi), id);
 }
