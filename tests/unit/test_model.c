@@ -39,7 +39,7 @@ static void the_time_left_follows_the_pace(void **state)
     ph_model_fini(&model);
 }
 
-/* Its count stands still until the last child is pinned. That of a drain has no such limit. */
+/* Its count stands still until the last child is pinned. On a busy hub it jumps. */
 static void the_pace_of_a_large_migrate_counts_once_its_count_falls(void **state)
 {
     (void)state;
@@ -52,9 +52,11 @@ static void the_pace_of_a_large_migrate_counts_once_its_count_falls(void **state
     take_status(&model, 41000, "{\"migrating\":15300}");
     assert_false(ph_model_moves_may_be_more(&model));
     assert_int_equal(ph_model_moves_left(&model), 15300);
-    take_status(&model, 50000, "{\"migrating\":20300}");
-    take_status(&model, 54000, "{\"migrating\":16300}");
-    assert_int_equal(ph_model_moves_left(&model), 16300);
+    take_status(&model, 42000, "{\"migrating\":11000}");
+    take_status(&model, 90000, "{\"migrating\":15000}");
+    assert_int_equal(ph_model_moves_left(&model), UINT64_MAX);
+    take_status(&model, 91000, "{\"migrating\":14000}");
+    assert_int_equal(ph_model_moves_left(&model), 14000);
     ph_model_fini(&model);
 }
 

@@ -59,18 +59,25 @@ int64_t ph_model_wall_ms(const struct ph_model *model)
     return model->at_ms ? model->at_ms : model->zero_ms + (int64_t)model->now_ms;
 }
 
-bool ph_model_moves_may_be_more(const struct ph_model *model)
+static uint64_t present_migrating(const struct ph_model *model)
 {
-    return ph_model_uint(model, "migrating") >= PH_JOB_MOVES - JITTER &&
-           model->most_migrating <= PH_JOB_MOVES + JITTER;
+    return ph_json_uint(ph_data_row(model->data[PH_SLOT_STATUS], 0), "migrating", 0);
 }
 
-static void note_moves(struct ph_model *model, uint64_t migrating)
+bool ph_model_moves_may_be_more(const struct ph_model *model)
 {
+    uint64_t left = ph_model_uint(model, "migrating");
+    return left >= PH_JOB_MOVES - JITTER && left <= PH_JOB_MOVES + JITTER;
+}
+
+/* The pace counts only while the count falls. A hub that is looking its children over adds one. */
+static void note_moves(struct ph_model *model, uint64_t before)
+{
+    uint64_t migrating = present_migrating(model);
     bool anew = !migrating || migrating > model->most_migrating;
     if (anew)
         model->most_migrating = migrating;
-    if (anew || ph_model_moves_may_be_more(model)) {
+    if (anew || migrating > before + 1 || ph_model_moves_may_be_more(model)) {
         model->paced_from = migrating;
         model->paced_from_ms = model->now_ms;
     }
@@ -130,11 +137,12 @@ static void take_status(struct ph_model *model, struct ph_data *data)
         return;
     }
     model->link = PH_LINK_LIVE;
+    uint64_t migrating = present_migrating(model);
     ph_data_destroy(model->data[PH_SLOT_STATUS]);
     model->data[PH_SLOT_STATUS] = data;
     model->status_ms = model->now_ms;
     note_lock(model);
-    note_moves(model, ph_json_uint(&data->rows[0], "migrating", 0));
+    note_moves(model, migrating);
 }
 
 void ph_model_take(struct ph_model *model, enum ph_slot slot, struct ph_data *data)
