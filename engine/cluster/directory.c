@@ -359,12 +359,25 @@ bool ph_entry_is_edit_of(const struct ph_entry *entry, uint64_t clock)
     return from && from <= clock && clock <= entry->clock;
 }
 
+/* Does a start follow the stop, and no instance since that has a row? An edit may be of a child
+ * whose start was missed. Older rows are those of lost nodes. */
+static bool follows_stop(const struct ph_entry *entry, const struct ph_spec *wanted)
+{
+    if (!entry->clock || ph_entry_spec_rcu(entry) || ph_spec_is_edit(wanted))
+        return false;
+    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
+         at = ph_placement_next_rcu(at))
+        if (atomic_load_explicit(&at->epoch, memory_order_relaxed) > entry->clock)
+            return false;
+    return true;
+}
+
 /* The next child of an id is a new one, unless its row has overtaken the stop, or the start. That
  * is asked at both: a move that the stop has crossed leaves an instance younger than the stop. */
 static bool is_new_child(const struct ph_entry *entry, const struct ph_intent *intent)
 {
-    bool returns = entry->clock && !ph_entry_spec_rcu(entry) && !ph_entry_first_rcu(entry);
-    return (!intent->spec || returns) && entry->seen_epoch <= intent->version.clock;
+    return (!intent->spec || follows_stop(entry, intent->spec)) &&
+           entry->seen_epoch <= intent->version.clock;
 }
 
 static void take_want(struct ph_directory *directory, struct ph_entry *entry,

@@ -119,6 +119,7 @@ static void replace(struct ph_hub *hub, struct ph_member *former, struct ph_memb
     cluster->members[member->slot] = member;
     ph_member_fini(former);
     void_reports(hub, member->slot);
+    ph_cluster_scan(hub);
     memset(cluster->by_hash, 0, sizeof cluster->by_hash);
     for (uint16_t slot = 0; slot < cluster->count; slot++)
         add_to_index(cluster, cluster->members[slot]);

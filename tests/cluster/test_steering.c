@@ -107,20 +107,24 @@ static void children_that_stay_were_not_forced(void **state)
 }
 
 /* The stop crosses the moves at each of their steps. No start of the next children is a takeover,
- * so those that fail are taken back. */
+ * so those that fail are taken back. A node that has died before has left rows for some. */
 static void children_after_a_stop_amid_moves_are_new(void **state)
 {
     (void)state;
     for (unsigned ms = 0; ms < 12; ms++) {
-        struct fake_cluster *c = begin(3, ms % 2 ? "migration=hot" : "", "a-[1..12]");
+        struct fake_cluster *c = begin(4, ms % 2 ? "migration=hot" : "", "a-[1..40]");
+        fc_kill(c, 3, false);
+        fc_settle(c);
+        for (unsigned node = 0; node < 3; node++)
+            fc_hub(c, node)->hub.cluster->takeovers = 0;
         c->pipes[THIRD][TARGET].late_ms = 5;
-        (void)fc_pin(c, SOURCE, "a-[1..12]", "n2");
+        (void)fc_pin(c, SOURCE, "a-[1..40]", "n2");
         fc_run(c, ms / 2);
-        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, THIRD), "a-[1..12]"), 1000), 0);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, THIRD), "a-[1..40]"), 1000), 0);
         fc_settle(c);
         for (unsigned node = 0; node < 3; node++)
             c->nodes[node]->fails_all = true;
-        assert_int_not_equal(fc_wait(c, fake_start(fc_hub(c, THIRD), "a-[1..12]", ""), 1000), 1);
+        assert_int_not_equal(fc_wait(c, fake_start(fc_hub(c, THIRD), "a-[1..40]", ""), 1000), 1);
         fc_run(c, 100);
         for (unsigned node = 0; node < 3; node++) {
             assert_int_equal(fc_hub(c, node)->hub.cluster->takeovers, 0);
