@@ -167,22 +167,66 @@ static void rows_of_killed_nodes_do_not_pile_up(void **state)
     }
 }
 
-/* They may only be cut off, so their rows stay. Here these are the only ones that can go. */
+/* As if they had links. Then only guests can make room on the first node. */
+static void keep_fillers(struct fake_cluster *c)
+{
+    struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
+    for (uint16_t slot = 2; slot < cluster->count; slot++)
+        cluster->members[slot]->link_peer = UINT64_MAX;
+}
+
+static void lose_silent_guests(struct fake_cluster *c, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        begin_guest(c);
+        fc_settle(c);
+        fc_kill(c, GUEST, true);
+        fc_run(c, 2 * fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    }
+    fc_settle(c);
+}
+
+/* Otherwise `nodes` would list them as the children of the new member. */
+static void slot_loses_its_rows_before_any_hello(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", false);
+    fc_start(c, 0, "b-[1..30]");
+    keep_fillers(c);
+    lose_silent_guests(c, FREE_SLOTS);
+    const struct ph_member *member = ph_member_add(&fc_hub(c, 0)->hub, "mute", "");
+    assert_non_null(member);
+    assert_true(ph_directory_placed(fc_hub(c, 0)->hub.directory, member->slot) > 0);
+    fc_run(c, 1000);
+    assert_int_equal(ph_directory_placed(fc_hub(c, 0)->hub.directory, member->slot), 0);
+    fc_destroy(c);
+}
+
+/* It may be on another side, which counts it, too. */
+static void voter_keeps_its_slot_under_a_quorum(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("partition=majority", false);
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    keep_fillers(c);
+    lose_silent_guests(c, 1);
+    for (unsigned i = 1; i < FREE_SLOTS; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "linked%u", i);
+        ph_member_add(hub, name, "")->link_peer = UINT64_MAX;
+    }
+    assert_null(ph_member_add(hub, "late", ""));
+    fc_destroy(c);
+}
+
+/* They may only be cut off, so their rows stay. */
 static void silent_nodes_with_rows_make_room(void **state)
 {
     (void)state;
     struct fake_cluster *c = create("", false);
-    struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
     fc_start(c, 0, "b-[1..30]");
-    for (uint16_t slot = 2; slot < cluster->count; slot++)
-        cluster->members[slot]->link_peer = UINT64_MAX;
-    for (unsigned i = 0; i < FREE_SLOTS + 2; i++) {
-        begin_guest(c);
-        fc_settle(c);
-        fc_kill(c, GUEST, true);
-        fc_run(c, 2 * cluster->dead_after_ms);
-    }
-    fc_settle(c);
+    keep_fillers(c);
+    lose_silent_guests(c, FREE_SLOTS + 2);
     assert_true(knows(c, 0, "down0"));
     assert_true(count_rows(c) > 2 * (uint64_t)30);
     assert_int_equal(fake_count_records(fc_hub(c, 0), "member_refused"), 0);
@@ -259,6 +303,8 @@ int main(void)
         cmocka_unit_test(journal_keeps_the_latest_members),
         cmocka_unit_test(crashed_nodes_make_room_last),
         cmocka_unit_test(rows_of_killed_nodes_do_not_pile_up),
+        cmocka_unit_test(slot_loses_its_rows_before_any_hello),
+        cmocka_unit_test(voter_keeps_its_slot_under_a_quorum),
         cmocka_unit_test(silent_nodes_with_rows_make_room),
         cmocka_unit_test(node_that_seemed_to_have_ended_returns),
         cmocka_unit_test(rows_stay_until_their_children_are_taken_over),

@@ -124,7 +124,8 @@ static void children_after_a_stop_amid_moves_are_new(void **state)
         fc_settle(c);
         for (unsigned node = 0; node < 3; node++)
             c->nodes[node]->fails_all = true;
-        assert_int_not_equal(fc_wait(c, fake_start(fc_hub(c, THIRD), "a-[1..40]", ""), 1000), 1);
+        struct ph_op *start = fake_start(fc_hub(c, THIRD), "a-[1..40]", "");
+        assert_int_equal(fc_wait(c, start, 1000), PH_EFAILED);
         fc_run(c, 100);
         for (unsigned node = 0; node < 3; node++) {
             assert_int_equal(fc_hub(c, node)->hub.cluster->takeovers, 0);

@@ -143,7 +143,7 @@ static void check_member(struct sim_hub *hub, const struct ph_member *member)
         sim_fail(sim, "%s had %s's log up to %llu, and now up to %llu", hub->node->name,
                  member->info.name, (unsigned long long)before, (unsigned long long)hi);
     for (unsigned id = 0; (dropped || is_end(log, hi)) && id < sim->config.ids; id++)
-        if (!may_be_left_out(sim, &log->rows[id], hi))
+        if (dropped || !may_be_left_out(sim, &log->rows[id], hi))
             check_row(hub, member, row_at(&log->rows[id], hi), id);
 }
 

@@ -345,7 +345,8 @@ static void moves_are_held_retried_and_aborted_with_consent(void **state)
     assert_int_equal(screen->question.children, 1);
     press(screen, "nR");
     assert_string_equal(ph_text_str(&screen->question.command), "migrations retry 'cart-4'");
-    feed(screen, PH_SLOT_STATUS, "%s", "{\"t\":\"status\",\"migrating\":310,\"paused\":true}");
+    feed(screen, PH_SLOT_STATUS, "%s", "{\"t\":\"status\",\"migrating\":16384,\"paused\":true}");
+    assert_true(shows(screen, "16.4k or more left"));
     press(screen, "nW");
     assert_string_equal(ph_text_str(&screen->question.command), "migrations resume");
 }
