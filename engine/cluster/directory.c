@@ -359,8 +359,8 @@ bool ph_entry_is_edit_of(const struct ph_entry *entry, uint64_t clock)
     return from && from <= clock && clock <= entry->clock;
 }
 
-/* Does a start follow the stop, and no instance since that has a row? An edit may be of a child
- * whose start was missed. Older rows are those of lost nodes. */
+/* Is it the first start after a stop? An edit may follow a start that was missed, and so may a row
+ * that is younger than the stop. Older rows are left over from lost nodes. */
 static bool follows_stop(const struct ph_entry *entry, const struct ph_spec *wanted)
 {
     if (!entry->clock || ph_entry_spec_rcu(entry) || ph_spec_is_edit(wanted))

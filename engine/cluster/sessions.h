@@ -84,8 +84,8 @@ void ph_member_restore(struct ph_hub *, const char *name, const char *endpoint,
 /* The same, read from this node's own journal. */
 void ph_member_restore_own(struct ph_hub *, const char *name, const char *endpoint,
                            uint64_t generation, bool may_want);
-/* Makes void what members that are known to have ended have reported, once all children are taken
- * over. For a change of the view, whose scan removes it. */
+/* Voids the rows of members that are known to have ended, once all children are taken over. Call it
+ * with a change of the view, whose scan removes them. */
 void ph_members_void_ended(struct ph_hub *);
 void ph_member_forget(struct ph_hub *, struct ph_member *); /* this node has left the hub */
 /* `quorum reset` declares that the member is gone for good. */

@@ -105,7 +105,7 @@ struct ph_event {
         } frame;
         struct {
             struct ph_ids ids;          /* pin */
-            struct ph_id_set *missing;  /* unpin: as of a stop */
+            struct ph_id_set *missing;  /* unpin, see ph_hub_unpin_selected */
             char node[PH_NAME_MAX + 1]; /* "": unpin */
             enum ph_move_mode mode;     /* pin */
             bool on;                    /* drain; leave: join again */
