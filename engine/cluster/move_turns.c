@@ -28,14 +28,16 @@ static void show(const struct ph_transfer *move, enum ph_copy_stage stage)
                               memory_order_relaxed);
 }
 
-/* Copies do not fill the window of a link, which then overrates itself. So their own rate counts,
- * if it is known. */
+/* A link whose window is not filled overrates itself: an idle one, and one with copies. So their
+ * own rate counts. Until a lap has shown it, it is what they have sent in that lap so far. */
 static bool takes_at_most(const struct ph_hub *hub, const struct ph_transfer *move, uint64_t bytes,
                           uint64_t ms)
 {
     const struct ph_turns *turns = turns_of(hub, move);
     if (hub->now_ms < turns->rate_until_ms)
         return bytes <= turns->rate * ms;
+    if (turns->unsent && bytes * LAP_MS > turns->lap_bytes * ms)
+        return false;
     return ph_pacing_carries(hub, move, bytes, ms);
 }
 

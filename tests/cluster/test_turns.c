@@ -158,6 +158,31 @@ static void rate_of_the_copies_counts(void **state)
     end(c);
 }
 
+/* The same when all begin at once, as on a link that was idle: no rate of copies is known yet. */
+static void first_copy_shows_the_rate_before_others_begin(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a-[1..4]");
+    c->pipes[SOURCE][TARGET].rate = 0;
+    c->pipes[TARGET][SOURCE].stream_ms = 1000;
+    c->ballast = 2 * (size_t)STATE_BYTES;
+    struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..4]", "n2");
+    fc_run(c, 3100);
+    assert_int_equal(count_in(c, PH_MOVE_COPYING), 1);
+    assert_int_equal(fc_wait(c, pin, 60000), 0);
+    end(c);
+}
+
+/* A fast link is not left idle until a lap has been measured. */
+static void fast_link_soon_gets_all_copies(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a-[1..8]");
+    c->pipes[SOURCE][TARGET].rate = 0;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..8]", "n2"), 50), 0);
+    end(c);
+}
+
 /* The link has time for two, but the target has room for one. It is not asked in vain. */
 static void copy_waits_until_the_one_before_has_left_room(void **state)
 {
@@ -394,6 +419,8 @@ int main(void)
         cmocka_unit_test(what_changes_in_line_goes_with_the_copy),
         cmocka_unit_test(small_state_passes_the_line),
         cmocka_unit_test(rate_of_the_copies_counts),
+        cmocka_unit_test(first_copy_shows_the_rate_before_others_begin),
+        cmocka_unit_test(fast_link_soon_gets_all_copies),
         cmocka_unit_test(copy_waits_until_the_one_before_has_left_room),
         cmocka_unit_test(full_target_is_waited_for),
         cmocka_unit_test(one_copy_at_a_time_tries_a_full_target),
