@@ -453,33 +453,60 @@ static bool read_keeper(struct options *options, const char *text)
 static const struct option {
     const char *name, *letter; /* the short name may be NULL */
     bool (*read)(struct options *, const char *text);
+    const char *value; /* its name in the usage; NULL: the option takes none */
     const char *use;
-    bool flag; /* it takes no value */
+    const char *wanted; /* the values that it takes */
 } option_table[] = {
-    {.name = "--quick", .read = set_quick, .use = " one round of the first case", .flag = true},
-    {.name = "--rounds", .read = read_rounds, .use = "N  rounds of every case, 1 to 100 (5)"},
+    {.name = "--quick", .read = set_quick, .use = "one round of the first case"},
+    {.name = "--rounds",
+     .read = read_rounds,
+     .value = "N",
+     .use = "of every case (5)",
+     .wanted = "a number from 1 to 100"},
     {.name = "--children",
      .read = read_children,
-     .use = "N  children instead of a case's own, 1 to 4000000"},
+     .value = "N",
+     .use = "instead of a case's own",
+     .wanted = "a number from 1 to 4000000"},
     {.name = "--seconds",
      .read = read_seconds,
-     .use = "S  length of a measurement, 0.001 to 60 (0.5)"},
-    {.name = "--mode", .read = read_mode, .use = "cold|hot  how children move, in migrate (cold)"},
+     .value = "S",
+     .use = "of a measurement (0.5)",
+     .wanted = "a number from 0.001 to 60"},
+    {.name = "--mode",
+     .read = read_mode,
+     .value = "MODE",
+     .use = "how children move (cold)",
+     .wanted = "cold or hot"},
     {.name = "--state",
      .read = read_state,
-     .use = "BYTES  of each child that moves, 1 to 64M (64)"},
-    {.name = "--nodes", .read = read_nodes, .use = "N  between which children move, 2 to 5 (2)"},
-    {.name = "--load", .read = set_load, .use = " call children while they move", .flag = true},
-    {.name = "--each", .read = set_each, .use = " each of them has its own spec", .flag = true},
+     .value = "BYTES",
+     .use = "of each child that moves (64)",
+     .wanted = "a size from 1 to 64M"},
+    {.name = "--nodes",
+     .read = read_nodes,
+     .value = "N",
+     .use = "between which children move (2)",
+     .wanted = "a number from 2 to 5"},
+    {.name = "--load", .read = set_load, .use = "call children while they move"},
+    {.name = "--each", .read = set_each, .use = "each of them has its own spec"},
     {.name = "--keys",
      .read = read_keys,
-     .use = "no|yes|both  links with keys; both: one case after the other (no)"},
+     .value = "KEYS",
+     .use = "links with keys (no)",
+     .wanted = "no, yes, or both in turn"},
     {.name = "--output",
      .letter = "-o",
      .read = read_form,
-     .use = "FORM  table, wide, json, jsonl or tsv"},
-    {.name = "--keeper", .read = read_keeper, .use = "PATH  prochub-keeper, if it is elsewhere"},
-    {.name = "--help", .letter = "-h", .read = set_help, .use = " print the usage", .flag = true},
+     .value = "FORM",
+     .use = "of the results",
+     .wanted = "table, wide, json, jsonl or tsv"},
+    {.name = "--keeper",
+     .read = read_keeper,
+     .value = "PATH",
+     .use = "if it is elsewhere",
+     .wanted = "the path of prochub-keeper"},
+    {.name = "--help", .letter = "-h", .read = set_help, .use = "print the usage"},
 };
 
 /* `word` is a name, or --NAME=VALUE. */
@@ -507,14 +534,23 @@ static bool is_suite(const char *name)
     return strcmp(name, "all") == 0 || find_suite(name);
 }
 
+static void put_option(struct ph_text *text, const struct option *option)
+{
+    char words[32];
+    snprintf(words, sizeof words, "%s%s%s %s", option->letter ? option->letter : "  ",
+             option->letter ? ", " : "  ", option->name, option->value ? option->value : "");
+    ph_text_printf(text, "  %-19s%s", words, option->use);
+    if (option->value)
+        ph_text_printf(text, ": %s", option->wanted);
+    ph_text_put(text, "\n");
+}
+
 static int write_usage(int (*put)(struct ph_sink *, const char *, size_t), struct ph_sink *sink)
 {
     struct ph_text text = PH_TEXT_INIT;
     ph_text_put(&text, "usage: prochub bench [SUITE|all] [OPTIONS]\n");
-    for (const struct option *at = option_table; at < option_table + PH_COUNT_OF(option_table);
-         at++)
-        ph_text_printf(&text, "  %s%s%s %s\n", at->letter ? at->letter : "", at->letter ? ", " : "",
-                       at->name, at->use);
+    for (size_t i = 0; i < PH_COUNT_OF(option_table); i++)
+        put_option(&text, &option_table[i]);
     ph_text_put(&text, "   or: prochub bench compare OLD.json NEW.json [-o FORM]\n"
                        "   or: prochub bench plot CURVE.json\n");
     int rc = put(sink, text.data, text.length);
@@ -551,13 +587,13 @@ static int read_arguments(struct options *options, int argc, char **argv)
             continue;
         }
         const char *equals = strchr(argv[i], '='), *name = equals ? option->name : argv[i];
-        if (option->flag && equals)
+        if (!option->value && equals)
             return refuse(name, "takes no value");
-        if (!option->flag && !equals && ++i == argc)
+        if (option->value && !equals && ++i == argc)
             return refuse(name, "needs a value");
         const char *value = equals ? equals + 1 : argv[i];
         if (!option->read(options, value))
-            return refuse_value(name, value, option->use);
+            return refuse_value(name, value, option->wanted);
         if (options->help)
             return 0;
     }
