@@ -320,6 +320,9 @@ static void pieces_of_copies_come_in_small_frames(void **state)
     fc_start(c, 0, "w-[1..8]");
     assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "w-[1..8]", "n1", PH_MOVE_COLD), 1000), 0);
     c->pipes[0][1].late_ms = 20;
+    struct ph_turns *turns = &ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n2")->turns;
+    turns->rate = c->ballast; /* as earlier copies have shown it: none waits for its turn */
+    turns->rate_until_ms = UINT64_MAX;
     struct ph_op *move = fc_pin(c, 0, "w-[1..8]", "n2");
     for (unsigned ms = 0; ms < 2000 && !ph_op_is_done(move); ms++) {
         fc_run(c, 1);
