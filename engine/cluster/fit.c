@@ -111,7 +111,7 @@ static struct ph_fit *fit_of(struct ph_hub *hub, struct ph_entry *entry)
         fit->wanted = wanted;
         fit->until_ms = 0;
         fit->failures = fit->lacks = fit->refusals = 0;
-        fit->fresh = fit->waits = fit->gave_up = fit->starved = false;
+        fit->fresh = fit->gave_up = fit->starved = false;
     }
     return fit;
 }
@@ -431,9 +431,11 @@ void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
     ph_directory_drop_unfits(hub->directory, entry);
     if (!fit)
         return;
-    if (!entry->has_child)
+    if (!entry->has_child || !ph_entry_spec_rcu(entry) || ph_cluster_has_other_spec(entry))
         fit->waits = false;
-    if (!fit->look && (fit->wanted != ph_entry_wanted(entry) || !ph_entry_spec_rcu(entry) ||
+    /* A new pin starts no instance, so the record has to stay until the child is tried or moved. */
+    bool outdated = fit->wanted != ph_entry_wanted(entry) && !ph_fit_is_stranded(entry);
+    if (!fit->look && (outdated || !ph_entry_spec_rcu(entry) ||
                        (fit->gave_up && own_word(entry) &&
                         (is_tried_nowhere(hub->cluster, entry) || is_needed_again(hub, fit)))))
         forget(hub, fit);

@@ -316,6 +316,25 @@ static void back_off_holds_after_a_hand_on_has_failed(void **state)
     fc_destroy(c);
 }
 
+/* The child waits for n2 to say whether it can run it. The pin leaves no node to wait for. */
+static void migrate_ends_the_wait_for_another_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_op *start = fake_start(fc_hub(c, 0), "p", "args=program max_restarts=0 retry=1h");
+    assert_int_equal(fc_wait(c, start, 1000), 0);
+    unsigned node = (unsigned)fc_where(c, "p");
+    c->pipes[1 - node][node].stream_ms = 300;
+    fc_crash(c, node, "p");
+    fc_run(c, 100);
+    assert_int_equal(fake_count_records(fc_hub(c, node), "child_handed_on"), 1);
+    fake_assert_state(fc_hub(c, node), "p", PH_STATE_BACKOFF);
+    (void)fc_pin(c, node, "p", node ? "n2" : "n1");
+    fc_run(c, 1000);
+    fake_assert_state(fc_hub(c, node), "p", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
 /* The row of a start that has failed may outlast its answer, and is no rival. */
 static void late_row_of_a_failed_start_keeps_the_pace_of_retries(void **state)
 {
@@ -497,6 +516,7 @@ int main(void)
         cmocka_unit_test(state_outlasts_two_moves_in_a_back_off),
         cmocka_unit_test(child_is_given_up_after_a_slow_start_elsewhere),
         cmocka_unit_test(back_off_holds_after_a_hand_on_has_failed),
+        cmocka_unit_test(migrate_ends_the_wait_for_another_node),
         cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
         cmocka_unit_test(try_that_is_handed_on_in_vain_stays_failed),
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
