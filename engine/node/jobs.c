@@ -421,6 +421,17 @@ static bool could_not_return(struct ph_hub *hub, struct ph_job *job, const char 
     return lacks;
 }
 
+/* The end of the hub may have overtaken the job, so it cannot tell whether the id was unknown. */
+static void settle_without_child(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    if (!hub->stopping || job->missing || job->verb == PH_EVENT_SHUTDOWN)
+        ph_job_settle_absent(hub, job, id);
+    else if (job->verb == PH_EVENT_STOP)
+        ph_job_settle(hub, job, id, PH_OUTCOME_SAME, 0, NULL);
+    else
+        ph_job_refuse_late(hub, job, id);
+}
+
 static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_child *child = ph_registry_find_at(place_of(hub, job, id, length));
@@ -446,7 +457,7 @@ static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
         return;
     }
     if (!child) {
-        ph_job_settle_absent(hub, job, id);
+        settle_without_child(hub, job, id);
         return;
     }
     if (job->verb == PH_EVENT_SIGNAL) {

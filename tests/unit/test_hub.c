@@ -422,6 +422,47 @@ static void shutdown_is_done_when_all_children_ended(void **state)
     assert_true(fake->hub.stopped);
 }
 
+/* The end of the hub overtakes a request for more children than its window has. */
+static struct ph_op *overtake(struct fake_hub *fake,
+                              struct ph_op *(*ask)(struct fake_hub *, const char *))
+{
+    char id[16];
+    fake->quiet = true;
+    fake_start(fake, "a-[1..20000]", "");
+    fake_up_all(fake);
+    struct ph_op *op = ask(fake, "a-[1..20000]");
+    fake_shutdown(fake);
+    for (unsigned i = 0; !fake->hub.stopped; i++) {
+        assert_in_range(i, 0, 400000);
+        if (fake_state(fake, numbered(id, 20000 - i % 20000)) == PH_STATE_STOPPING)
+            fake_down(fake, id, PH_EXIT_CODE, 0);
+    }
+    return op;
+}
+
+/* A child that has ended with its hub is as the stop wants it. */
+static void stop_that_the_end_overtakes_succeeds(void **state)
+{
+    const struct ph_op_result *result = ph_op_result(overtake(*state, fake_stop));
+    assert_int_equal(result->code, 0);
+    assert_true(result->same > 0);
+}
+
+static bool assert_stopped_with_the_hub(void *arg, const struct ph_op_outcome *outcome)
+{
+    assert_true(outcome->code == PH_ESUPERSEDED || outcome->code == PH_ESTOPPING);
+    ++*(unsigned *)arg;
+    return true;
+}
+
+/* Its children did exist, so it fails with the true reason. */
+static void restart_that_the_end_overtakes_says_so(void **state)
+{
+    unsigned count = 0;
+    ph_op_each(overtake(*state, fake_restart), assert_stopped_with_the_hub, &count);
+    assert_int_equal(count, 20000);
+}
+
 /* An empty hub ends at once. */
 static void shutdown_of_an_empty_hub_is_immediate(void **state)
 {
@@ -539,6 +580,8 @@ int main(void)
         NARRATIVE(causes_form_a_chain),
         NARRATIVE(inspection_sees_the_hub_between_two_events),
         NARRATIVE(shutdown_is_done_when_all_children_ended),
+        NARRATIVE(stop_that_the_end_overtakes_succeeds),
+        NARRATIVE(restart_that_the_end_overtakes_says_so),
         NARRATIVE(shutdown_of_an_empty_hub_is_immediate),
         NARRATIVE(shutdown_ends_children_in_every_state),
         NARRATIVE(late_shutdown_tells_what_is_left),
