@@ -139,7 +139,7 @@ void ph_nodes(struct ph_hub *, bool (*fn)(void *arg, const struct ph_node_item *
 
 /* The events that this node has recorded after number `*seq` (0: all that are kept), oldest first.
  * `*seq` becomes that of the last one that `fn` got. Returns how many were missed because the
- * history had dropped them. Never waits. */
+ * history had dropped them, also from 0. Never waits. */
 uint64_t ph_events(struct ph_hub *, uint64_t *seq, bool (*fn)(void *arg, const struct ph_record *),
                    void *arg);
 

@@ -177,7 +177,7 @@ uint64_t ph_events(struct ph_hub *hub, uint64_t *seq,
     for (bool more = *seq < last; more;) {
         read_batch(&batch, hub, *seq);
         for (size_t i = 0; i < batch.count && more; i++) {
-            missed += *seq ? batch.records[i].seq - *seq - 1 : 0;
+            missed += batch.records[i].seq - *seq - 1;
             *seq = batch.records[i].seq;
             more = fn(arg, &batch.records[i]) && *seq < last;
         }

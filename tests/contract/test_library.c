@@ -174,6 +174,10 @@ static void slow_reader_learns_what_it_missed(void **state)
     uint64_t missed = ph_events(one.hub, &seq, count_event, &count);
     assert_in_range(missed, 1, EVENTS - 1);
     assert_int_equal(missed + count, EVENTS);
+    uint64_t last = seq;
+    seq = count = 0; /* as after a call that found the history empty */
+    missed = ph_events(one.hub, &seq, count_event, &count);
+    assert_int_equal(missed + count, last);
     end(&one);
 }
 
