@@ -96,9 +96,9 @@ void ph_cluster_pin(struct ph_hub *, struct ph_entry *, uint64_t pin);
 void ph_cluster_want_no_more(struct ph_hub *, struct ph_entry *);
 /* The same for an intent that has failed before any instance of it ran: see withdraw.h. */
 void ph_cluster_withdraw(struct ph_hub *, struct ph_entry *);
-/* Writes the intent again under an author that no node has, for members with protocol 1: see
- * want.c. */
+/* Write the intent again under an author that no node has, for protocol 1: see want.c. */
 void ph_cluster_disown(struct ph_hub *, struct ph_entry *);
+void ph_cluster_disown_unless_replacing(struct ph_hub *, struct ph_entry *);
 
 /* ---- marks.c --------------------------------------------------------------------------------- */
 

@@ -509,7 +509,7 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
     if (cluster->push.again)
         ph_cluster_push_again(hub, entry);
     if (cluster->mixed)
-        ph_cluster_disown(hub, entry);
+        ph_cluster_disown_unless_replacing(hub, entry);
     entry->left_not &= cluster->leaving;
     drop_void(hub, entry);
     if (ph_entry_has_rare(entry)) {

@@ -209,6 +209,22 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
         write_intent(hub, entry, &nobodys);
 }
 
+/* An instance from before the intent may be about to be replaced. Only its node knows. */
+static bool may_be_replaced(const struct ph_cluster *cluster, const struct ph_entry *entry)
+{
+    if (entry->has_child)
+        return ph_cluster_is_to_be_replaced(entry);
+    const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
+    return placement && ph_placement_epoch(placement) <= entry->clock;
+}
+
+/* The node of the child needs the author, to tell it how the replacement has ended. */
+void ph_cluster_disown_unless_replacing(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (ph_entry_spec_rcu(entry) && !may_be_replaced(hub->cluster, entry))
+        ph_cluster_disown(hub, entry);
+}
+
 static const struct ph_entry *find_shown(const struct ph_hub *hub, const char *id, size_t length)
 {
     const struct ph_directory *directory = ph_hub_directory(hub);

@@ -214,6 +214,40 @@ static void older_member_is_told_in_nobodys_name(void **state)
     assert_int_equal(fc_where(c, "a-5"), FC_NOWHERE);
 }
 
+/* n1 replaces a child of n2, and n3 learns of that first. The first version knows of a failure only
+ * if n2 tells the author of the intent. */
+static void assert_author_stays_until_it_is_replaced(struct fake_cluster *c)
+{
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    fc_start(c, 0, "a");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 1000), 0);
+    fc_settle(c);
+    c->nodes[1]->slow = true;
+    c->pipes[0][1].stream_ms = 50;
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), "a", "args=other", replace);
+    fc_run(c, 200);
+    fake_assert_state(fc_hub(c, 1), "a", PH_STATE_STARTING);
+    assert_true(is_wanted_by(c, 1, "a", "n1"));
+    fake_up(fc_hub(c, 1), "a");
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+    fc_settle(c);
+    assert_false(is_wanted_by(c, 1, "a", "n1"));
+}
+
+/* The bystander sees an instance run, but that is the former one. */
+static void replacement_on_an_older_member_keeps_its_author(void **state)
+{
+    begin_again(*state, 1, FIRST);
+    assert_author_stays_until_it_is_replaced(*state);
+}
+
+/* So does the node of the child, if it is upgraded. */
+static void replacement_by_an_older_member_keeps_its_author(void **state)
+{
+    begin_again(*state, 0, FIRST);
+    assert_author_stays_until_it_is_replaced(*state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +261,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(newcomer_has_the_whole_spec_whoever_tells_it_first, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(older_member_is_told_in_nobodys_name, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(replacement_on_an_older_member_keeps_its_author, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(replacement_by_an_older_member_keeps_its_author, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
