@@ -11,6 +11,8 @@ enum {
     LINE_LONG = 8,
     LAP_MS = 250,          /* the rate of copies is measured over at least so long, … */
     RATE_COUNTS_MS = 5000, /* … and then holds for so long */
+    /* A copy begins slowly on any link. Small states should not wait for that. */
+    LAP_CREDIT_BYTES = 512 * 1024,
     PAUSE_FIRST_MS = 250,
     PAUSE_MAX_MS = 4000, /* each try costs the child a save */
 };
@@ -36,7 +38,7 @@ static bool takes_at_most(const struct ph_hub *hub, const struct ph_transfer *mo
     const struct ph_turns *turns = turns_of(hub, move);
     if (hub->now_ms < turns->rate_until_ms)
         return bytes <= turns->rate * ms;
-    if (turns->unsent && bytes * LAP_MS > turns->lap_bytes * ms)
+    if (turns->unsent && bytes * LAP_MS > (turns->lap_bytes + LAP_CREDIT_BYTES) * ms)
         return false;
     return ph_pacing_carries(hub, move, bytes, ms);
 }

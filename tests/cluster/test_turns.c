@@ -183,6 +183,19 @@ static void fast_link_soon_gets_all_copies(void **state)
     end(c);
 }
 
+/* They need no turn while the first copy is still slow, and are saved for their copy only once. */
+static void small_states_do_not_wait_for_the_rate(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "a-[1..30]");
+    c->pipes[SOURCE][TARGET].rate = 0;
+    c->pipes[TARGET][SOURCE].stream_ms = 100;
+    c->ballast = 200000;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..30]", "n2"), 2000), 0);
+    assert_int_equal(c->nodes[SOURCE]->copies, 30);
+    end(c);
+}
+
 /* The link has time for two, but the target has room for one. It is not asked in vain. */
 static void copy_waits_until_the_one_before_has_left_room(void **state)
 {
@@ -421,6 +434,7 @@ int main(void)
         cmocka_unit_test(rate_of_the_copies_counts),
         cmocka_unit_test(first_copy_shows_the_rate_before_others_begin),
         cmocka_unit_test(fast_link_soon_gets_all_copies),
+        cmocka_unit_test(small_states_do_not_wait_for_the_rate),
         cmocka_unit_test(copy_waits_until_the_one_before_has_left_room),
         cmocka_unit_test(full_target_is_waited_for),
         cmocka_unit_test(one_copy_at_a_time_tries_a_full_target),
