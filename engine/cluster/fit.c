@@ -431,9 +431,9 @@ void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
     ph_directory_drop_unfits(hub->directory, entry);
     if (!fit)
         return;
-    if (!entry->has_child || !ph_entry_spec_rcu(entry) || ph_cluster_has_other_spec(entry))
+    if (!entry->has_child || !ph_entry_spec_rcu(entry) || ph_cluster_is_to_be_replaced(entry))
         fit->waits = false;
-    /* A new pin starts no instance, so the record has to stay until the child is tried or moved. */
+    /* Pins and edits start no instance, so the record stays until the child is tried or moved. */
     bool outdated = fit->wanted != ph_entry_wanted(entry) && !ph_fit_is_stranded(entry);
     if (!fit->look && (outdated || !ph_entry_spec_rcu(entry) ||
                        (fit->gave_up && own_word(entry) &&

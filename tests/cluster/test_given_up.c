@@ -7,6 +7,9 @@
 
 #include <cmocka.h>
 
+#include "engine/base/alloc.h"
+#include "engine/cluster/fit.h"
+
 enum { RETRY_MS = 60000 };
 
 /* Three nodes, of which that many have given "p" up. */
@@ -316,20 +319,71 @@ static void back_off_holds_after_a_hand_on_has_failed(void **state)
     fc_destroy(c);
 }
 
-/* The child waits for n2 to say whether it can run it. The pin leaves no node to wait for. */
-static void migrate_ends_the_wait_for_another_node(void **state)
+#define CONFIGURED "configured=yes args=program max_restarts=0 retry=1h"
+
+static struct ph_op *configure(struct fake_cluster *c, unsigned node, const char *line)
 {
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "");
-    struct ph_op *start = fake_start(fc_hub(c, 0), "p", "args=program max_restarts=0 retry=1h");
-    assert_int_equal(fc_wait(c, start, 1000), 0);
+    return fake_start_with(fc_hub(c, node), "p", line,
+                           (struct ph_start_options){.if_exists = PH_IF_EXISTS_KEEP});
+}
+
+/* "p" is handed on, and the other node has yet to say whether it can run it. Returns its node. */
+static unsigned begin_to_hand_on(struct fake_cluster *c)
+{
+    assert_int_equal(fc_wait(c, configure(c, 0, CONFIGURED), 1000), 0);
     unsigned node = (unsigned)fc_where(c, "p");
     c->pipes[1 - node][node].stream_ms = 300;
     fc_crash(c, node, "p");
     fc_run(c, 100);
     assert_int_equal(fake_count_records(fc_hub(c, node), "child_handed_on"), 1);
     fake_assert_state(fc_hub(c, node), "p", PH_STATE_BACKOFF);
+    return node;
+}
+
+/* The pin leaves no node to wait for. */
+static void migrate_ends_the_wait_for_another_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    unsigned node = begin_to_hand_on(c);
     (void)fc_pin(c, node, "p", node ? "n2" : "n1");
+    fc_run(c, 1000);
+    fake_assert_state(fc_hub(c, node), "p", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+/* Its start has failed. The check for the reason ends after the pin, and before the other node has
+ * answered. */
+static void late_check_does_not_prolong_the_wait(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_on_n1("args=program");
+    c->pipes[1][0].stream_ms = 300;
+    c->nodes[0]->fails = "p";
+    c->nodes[0]->hangs = true;
+    (void)fake_restart(fc_hub(c, 0), "p");
+    fc_run(c, 100);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_handed_on"), 1);
+    c->nodes[0]->fails = NULL;
+    c->nodes[0]->hangs = false;
+    (void)fc_pin_mode(c, 0, "p", "n1", PH_MOVE_COLD);
+    fc_run(c, 10);
+    struct ph_event *looked = ph_event_create(PH_EVENT_LOOKED);
+    looked->note.id = ph_copy_text("p", 1);
+    looked->note.number = ph_entry_rare(ph_child_entry(fake_child(fc_hub(c, 0), "p")))->fit->look;
+    fake_submit(fc_hub(c, 0), looked);
+    fc_run(c, 1000);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+/* After an edit the child belongs to its node again, but is not restarted for it. */
+static void edit_ends_the_wait_for_another_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    unsigned node = begin_to_hand_on(c);
+    (void)configure(c, node, CONFIGURED " tags=new");
     fc_run(c, 1000);
     fake_assert_state(fc_hub(c, node), "p", PH_STATE_RUNNING);
     fc_destroy(c);
@@ -517,6 +571,8 @@ int main(void)
         cmocka_unit_test(child_is_given_up_after_a_slow_start_elsewhere),
         cmocka_unit_test(back_off_holds_after_a_hand_on_has_failed),
         cmocka_unit_test(migrate_ends_the_wait_for_another_node),
+        cmocka_unit_test(late_check_does_not_prolong_the_wait),
+        cmocka_unit_test(edit_ends_the_wait_for_another_node),
         cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
         cmocka_unit_test(try_that_is_handed_on_in_vain_stays_failed),
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
