@@ -352,11 +352,10 @@ static void migrate_ends_the_wait_for_another_node(void **state)
     fc_destroy(c);
 }
 
-/* Its start has failed. The check for the reason ends after the pin, and before the other node has
- * answered. */
-static void late_check_does_not_prolong_the_wait(void **state)
+/* The start of "p" has failed on n1. The check for the reason has not ended, nor has n2 answered.
+ */
+static struct fake_cluster *hand_on_amid_a_check(void)
 {
-    (void)state;
     struct fake_cluster *c = create_on_n1("args=program");
     c->pipes[1][0].stream_ms = 300;
     c->nodes[0]->fails = "p";
@@ -366,14 +365,45 @@ static void late_check_does_not_prolong_the_wait(void **state)
     assert_int_equal(fake_count_records(fc_hub(c, 0), "child_handed_on"), 1);
     c->nodes[0]->fails = NULL;
     c->nodes[0]->hangs = false;
-    (void)fc_pin_mode(c, 0, "p", "n1", PH_MOVE_COLD);
-    fc_run(c, 10);
+    return c;
+}
+
+static void end_check(struct fake_cluster *c)
+{
     struct ph_event *looked = ph_event_create(PH_EVENT_LOOKED);
     looked->note.id = ph_copy_text("p", 1);
     looked->note.number = ph_entry_rare(ph_child_entry(fake_child(fc_hub(c, 0), "p")))->fit->look;
     fake_submit(fc_hub(c, 0), looked);
+}
+
+/* It ends after the pin. */
+static void late_check_does_not_prolong_the_wait(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = hand_on_amid_a_check();
+    (void)fc_pin_mode(c, 0, "p", "n1", PH_MOVE_COLD);
+    fc_run(c, 10);
+    end_check(c);
     fc_run(c, 1000);
     fake_assert_state(fc_hub(c, 0), "p", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+/* All three come in one step, so the child is not stopped. */
+static void check_between_stop_and_start_does_not_prolong_the_wait(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = hand_on_amid_a_check();
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    struct ph_entry *entry = ph_child_entry(fake_child(fc_hub(c, 0), "p"));
+    struct ph_spec *spec = ph_spec_get(ph_entry_spec_rcu(entry));
+    uint64_t title = ph_entry_title(entry);
+    ph_cluster_want(hub, entry, NULL, 0);
+    end_check(c);
+    ph_cluster_want(hub, entry, spec, title);
+    ph_spec_put(spec);
+    fc_run(c, 1000);
+    assert_true(fc_where(c, "p") >= 0);
     fc_destroy(c);
 }
 
@@ -572,6 +602,7 @@ int main(void)
         cmocka_unit_test(back_off_holds_after_a_hand_on_has_failed),
         cmocka_unit_test(migrate_ends_the_wait_for_another_node),
         cmocka_unit_test(late_check_does_not_prolong_the_wait),
+        cmocka_unit_test(check_between_stop_and_start_does_not_prolong_the_wait),
         cmocka_unit_test(edit_ends_the_wait_for_another_node),
         cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
         cmocka_unit_test(try_that_is_handed_on_in_vain_stays_failed),
