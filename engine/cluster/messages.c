@@ -94,9 +94,10 @@ void ph_mail_drop(struct ph_hub *hub, struct ph_entry *entry, int code, const ch
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     if (!mail)
         return;
-    ph_order_take_early(hub, mail, &mail->waiting);
+    /* A start may keep an instance that is moving. Senders that miss the stop go on counting. */
+    if (!entry->has_child || !ph_entry_move(entry))
+        ph_order_take_early(hub, mail, &mail->waiting);
     ph_refused_add(hub, &mail->waiting, code, why);
-    /* A start may keep an instance that is moving, but its receive sequences are gone. */
     mail->stream = 0;
     if (!entry->has_child)
         free_mail(hub, mail);

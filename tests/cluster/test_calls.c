@@ -362,9 +362,8 @@ static void many_moves_ask_for_no_early_grace_period(void **state)
     fc_settle(c);
 }
 
-/* A child that moves is stopped only afterwards, so a start before that keeps the instance. The
- * stop has dropped its receive sequences, so every sender begins a new one, also the source and the
- * target. */
+/* A child that moves is stopped only afterwards, so a start before that keeps the instance. Every
+ * sender that has seen the stop begins a new sequence, also the source and the target. */
 static void stop_that_is_taken_back_holds_up_no_call(void **state)
 {
     struct fake_cluster *c = *state;
@@ -467,6 +466,36 @@ static void sender_whose_message_waits_is_not_forgotten(void **state)
     assert_int_equal(fc_heard(c, id, "second"), 1);
 }
 
+/* The same for a sender that learns of stop and start in one step, and so goes on counting. The
+ * child arrives, or is sent back. */
+static void unseen_stop_holds_up_no_call(void **state)
+{
+    (void)state;
+    enum { SENDER = THIRD + 1 };
+    for (unsigned arrives = 0; arrives < 2; arrives++) {
+        struct fake_cluster *c = fc_create_settled(4, "");
+        fc_send(c, SENDER, fc_start_one(c, id), "before");
+        fc_run(c, 10);
+        c->nodes[TARGET]->slow = true;
+        fc_pin_mode(c, SOURCE, id, "n2", PH_MOVE_COLD);
+        fc_run(c, 10);
+        c->pipes[THIRD][SENDER].stream_ms = 10;
+        fake_stop(fc_hub(c, THIRD), id);
+        fc_run(c, 10);
+        c->pipes[THIRD][SENDER].stream_ms = 0;
+        fake_start(fc_hub(c, THIRD), id, "");
+        fc_run(c, 10);
+        c->nodes[TARGET]->slow = false;
+        if (arrives)
+            fake_up(fc_hub(c, TARGET), id);
+        else
+            fc_crash(c, TARGET, id);
+        fc_settle(c);
+        assert_int_equal(fc_wait(c, fc_call(c, SENDER, id, "after"), 500), 0);
+        fc_destroy(c);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -487,6 +516,7 @@ int main(void)
         TEST(messages_follow_the_answer_at_once),
         TEST(late_message_comes_first),
         TEST(stop_that_is_taken_back_holds_up_no_call),
+        cmocka_unit_test(unseen_stop_holds_up_no_call),
         TEST(flood_during_a_move_holds_up_no_later_call),
         TEST(child_that_comes_to_an_old_sender_misses_nothing),
         TEST(call_that_has_moved_fails_with_the_target),
