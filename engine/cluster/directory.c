@@ -419,13 +419,16 @@ static void set_pin(struct ph_entry *entry, struct ph_version version, uint64_t 
     atomic_store_explicit(&more->pin, pin, memory_order_relaxed);
 }
 
-void ph_directory_drop_old_pin(struct ph_entry *entry, const struct ph_intent *intent)
+bool ph_directory_drop_old_pin(const struct ph_entry *entry, struct ph_intent *intent)
 {
     bool begins = intent->spec && ph_entry_is_tombstone(entry) && entry->clock &&
                   entry->clock < intent->version.clock;
-    if (begins && !intent->pinned.clock && ph_entry_pin(entry) &&
-        ph_entry_more(entry)->pinned.clock < intent->version.clock)
-        set_pin(entry, (struct ph_version){0}, 0);
+    if (!begins || intent->pinned.clock || !ph_entry_pin(entry) ||
+        ph_entry_more(entry)->pinned.clock >= intent->version.clock)
+        return false;
+    intent->pinned = intent->version;
+    intent->pin = 0;
+    return true;
 }
 
 bool ph_directory_want(struct ph_directory *directory, struct ph_entry *entry,

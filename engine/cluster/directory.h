@@ -75,9 +75,9 @@ struct ph_intent {
 bool ph_directory_want(struct ph_directory *, struct ph_entry *, const struct ph_intent *,
                        uint64_t now_ms);
 
-/* Before an intent of another node is applied. If it starts a new child, its author may have
- * removed the tombstone already. Then the pin of the earlier child goes here, too. */
-void ph_directory_drop_old_pin(struct ph_entry *, const struct ph_intent *);
+/* Before a received intent is applied. If it starts a new child without knowing the pin of the
+ * earlier one, it is made to remove that. True: so it is, and the others have yet to learn it. */
+bool ph_directory_drop_old_pin(const struct ph_entry *, struct ph_intent *);
 
 /* Have only edits that keep the instance led from the intent with that clock to the present one?
  * Known only if a streamed or retained state was here at the time. */

@@ -134,7 +134,8 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
         ph_cluster_push(cluster, entry);
         ph_journal_note_lift(&cluster->journal);
     }
-    ph_directory_drop_old_pin(entry, &intent);
+    if (ph_directory_drop_old_pin(entry, &intent))
+        ph_cluster_push(cluster, entry);
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;
     if (ph_entry_spec_rcu(entry))

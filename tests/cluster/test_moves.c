@@ -694,6 +694,25 @@ static void target_gives_up_a_start_that_another_instance_has_overtaken(void **s
     assert_int_equal(fc_where(c, id), 0);
 }
 
+/* n3 pins the child, while n1 stops it and starts a new one. n1 gets the pin only after that. */
+static void late_pin_of_an_earlier_child_moves_no_new_one(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start(c, 0, child_of(c, 0, id));
+    c->pipes[2][0].stream_ms = c->pipes[2][1].stream_ms = 100;
+    (void)fc_pin(c, 2, id, "n3");
+    fc_run(c, 10);
+    (void)fake_stop(fc_hub(c, 0), id);
+    fc_run(c, 10);
+    (void)fake_start(fc_hub(c, 0), id, "");
+    fc_run(c, 200);
+    for (unsigned node = 0; node < 3; node++)
+        assert_int_equal(fc_owner(c, node, id), 0);
+    fc_run(c, 20000);
+    assert_int_equal(fc_where(c, id), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -722,6 +741,7 @@ int main(void)
         MOVES_TEST(loss_of_a_target_is_no_long_step),
         MOVES_TEST(rate_of_moves_is_bounded),
         MOVES_TEST(pin_of_an_earlier_child_moves_no_new_one),
+        MOVES_TEST(late_pin_of_an_earlier_child_moves_no_new_one),
         MOVES_TEST(thousands_of_children_move_once_each),
         MOVES_TEST(messages_follow_a_child_that_moves),
         MOVES_TEST(every_message_is_heard_once_across_many_moves),
