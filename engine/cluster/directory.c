@@ -426,7 +426,8 @@ bool ph_directory_drop_old_pin(const struct ph_entry *entry, struct ph_intent *i
     if (!begins || intent->pinned.clock || !ph_entry_pin(entry) ||
         ph_entry_more(entry)->pinned.clock >= intent->version.clock)
         return false;
-    intent->pinned = intent->version;
+    intent->pinned = ph_entry_more(entry)->pinned;
+    intent->pinned.author++; /* just above that pin, so that one of the new child outranks it */
     intent->pin = 0;
     return true;
 }

@@ -76,7 +76,7 @@ bool ph_directory_want(struct ph_directory *, struct ph_entry *, const struct ph
                        uint64_t now_ms);
 
 /* Before a received intent is applied. If it starts a new child without knowing the pin of the
- * earlier one, it is made to remove that. True: so it is, and the others have yet to learn it. */
+ * earlier one, this adds the removal of that pin. True: it did, and the entry must be pushed. */
 bool ph_directory_drop_old_pin(const struct ph_entry *, struct ph_intent *);
 
 /* Have only edits that keep the instance led from the intent with that clock to the present one?

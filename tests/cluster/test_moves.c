@@ -713,6 +713,37 @@ static void late_pin_of_an_earlier_child_moves_no_new_one(void **state)
     assert_int_equal(fc_where(c, id), 0);
 }
 
+/* The journal of n2 has the pin of the earlier child, then a start, then the pin of the new one. */
+static void pin_of_an_earlier_child_spares_that_of_the_new_one(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    char id[16];
+    c->keeps = true;
+    for (unsigned node = 0; node < 3; node++)
+        fc_begin(c, node, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, fc_start_one(c, id), "n2"), 5000), 0);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 5000), 0);
+    fc_run(c, 130000); /* the tombstone goes */
+    fc_split(c, 1U << 1);
+    fc_run(c, 8000);
+    fc_start(c, 0, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 5000), 0);
+    fc_run(c, 1000);
+    fc_start(c, 1, id);
+    fc_heal(c);
+    fc_run(c, 20000);
+    fc_kill(c, 1, false);
+    fc_run(c, 1000);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_run(c, 30000);
+    assert_int_equal(fc_where(c, id), 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -742,6 +773,7 @@ int main(void)
         MOVES_TEST(rate_of_moves_is_bounded),
         MOVES_TEST(pin_of_an_earlier_child_moves_no_new_one),
         MOVES_TEST(late_pin_of_an_earlier_child_moves_no_new_one),
+        cmocka_unit_test(pin_of_an_earlier_child_spares_that_of_the_new_one),
         MOVES_TEST(thousands_of_children_move_once_each),
         MOVES_TEST(messages_follow_a_child_that_moves),
         MOVES_TEST(every_message_is_heard_once_across_many_moves),
