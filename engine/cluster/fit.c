@@ -218,7 +218,7 @@ void ph_fit_looked(struct ph_hub *hub, struct ph_event *event)
     fit->look = 0;
     if (!ph_entry_spec_rcu(entry)) {
         answer_asker(hub, fit, PH_ENOTFOUND, "not wanted");
-        if (!fit->waits) /* or a start may yet keep the child, which must go on waiting */
+        if (!fit->waits) /* a start may still keep a child that waits: see ph_fit_review */
             forget(hub, fit);
     } else if (fit->look_wanted != ph_entry_wanted(entry)) {
         begin_look(hub, fit_of(hub, entry)); /* the check was about an older intent */

@@ -551,15 +551,27 @@ uint64_t ph_order_give_up(struct ph_hub *hub, struct ph_mail *mail, struct ph_ro
     return next_ms;
 }
 
+static void end_sequence(struct ph_hub *hub, struct ph_mail *mail, struct ph_sequence *sequence,
+                         struct ph_routed_messages *messages)
+{
+    while (sequence->early)
+        take_first_early(hub, mail, sequence, messages);
+    drop_sequence(mail, sequence);
+}
+
 void ph_order_take_early(struct ph_hub *hub, struct ph_mail *mail,
                          struct ph_routed_messages *messages)
 {
-    while (mail->sequences) {
-        struct ph_sequence *sequence = mail->sequences;
-        while (sequence->early)
-            take_first_early(hub, mail, sequence, messages);
-        drop_sequence(mail, sequence);
-    }
+    while (mail->sequences)
+        end_sequence(hub, mail, mail->sequences, messages);
+}
+
+void ph_order_take_own(struct ph_hub *hub, struct ph_mail *mail,
+                       struct ph_routed_messages *messages)
+{
+    struct ph_sequence *sequence = find_sequence(mail, own_origin(hub->cluster));
+    if (sequence)
+        end_sequence(hub, mail, sequence, messages);
 }
 
 /* An older node takes a tally for a dropped message, and would then drop that message if it came

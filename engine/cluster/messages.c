@@ -95,7 +95,9 @@ void ph_mail_drop(struct ph_hub *hub, struct ph_entry *entry, int code, const ch
     if (!mail)
         return;
     /* A start may keep an instance that is moving. Senders that miss the stop go on counting. */
-    if (!entry->has_child || !ph_entry_move(entry))
+    if (entry->has_child && ph_entry_move(entry))
+        ph_order_take_own(hub, mail, &mail->waiting);
+    else
         ph_order_take_early(hub, mail, &mail->waiting);
     ph_refused_add(hub, &mail->waiting, code, why);
     mail->stream = 0;

@@ -187,6 +187,8 @@ bool ph_order_own_came(struct ph_hub *, struct ph_mail *);
 uint64_t ph_order_give_up(struct ph_hub *, struct ph_mail *, struct ph_routed_messages *due);
 /* Takes all early messages, in order, and forgets the sequences: the child is not here any more. */
 void ph_order_take_early(struct ph_hub *, struct ph_mail *, struct ph_routed_messages *);
+/* The same for the sequence of this node alone. */
+void ph_order_take_own(struct ph_hub *, struct ph_mail *, struct ph_routed_messages *);
 /* Adds a tally for each receive sequence to the waiting messages: its last number, without content.
  * The receiver of a tally waits for no message up to that number. */
 void ph_order_add_tallies(const struct ph_hub *, struct ph_mail *);

@@ -496,6 +496,34 @@ static void unseen_stop_holds_up_no_call(void **state)
     }
 }
 
+/* The stop refuses one message of the target, while its next one is still on the way. */
+static void stop_that_is_taken_back_leaves_no_gap_for_the_target(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_send(c, TARGET, id, "handled");
+    fc_run(c, 10);
+    c->nodes[TARGET]->slow = true;
+    struct ph_child *child = pause_child(c, PH_MOVE_COLD);
+    fc_send(c, TARGET, id, "refused");
+    fc_run(c, 5);
+    c->pipes[TARGET][SOURCE].stream_ms = 60;
+    fc_send(c, TARGET, id, "late");
+    fc_run(c, 2);
+    c->pipes[TARGET][SOURCE].stream_ms = 0;
+    end_save(c, child);
+    fc_run(c, 10);
+    fake_stop(fc_hub(c, THIRD), id);
+    fc_run(c, 10);
+    fake_start(fc_hub(c, THIRD), id, "");
+    fc_run(c, 3);
+    fc_pin_mode(c, THIRD, id, "n2", PH_MOVE_COLD);
+    fc_run(c, 7);
+    c->nodes[TARGET]->slow = false;
+    fake_up(fc_hub(c, TARGET), id);
+    fc_run(c, 500);
+    assert_int_equal(fc_heard(c, id, "late"), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -517,6 +545,7 @@ int main(void)
         TEST(late_message_comes_first),
         TEST(stop_that_is_taken_back_holds_up_no_call),
         cmocka_unit_test(unseen_stop_holds_up_no_call),
+        TEST(stop_that_is_taken_back_leaves_no_gap_for_the_target),
         TEST(flood_during_a_move_holds_up_no_later_call),
         TEST(child_that_comes_to_an_old_sender_misses_nothing),
         TEST(call_that_has_moved_fails_with_the_target),
