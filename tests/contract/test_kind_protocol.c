@@ -342,7 +342,7 @@ static void unread_mail_is_forwarded(void **state)
     struct ph_queue queue;
     struct ph_queue_node *node;
     struct ph_child_info info;
-    char text[8];
+    char text[16];
     ph_queue_init(&queue);
     contract_make_child(stage, real_shell_spec(script, "socket=yes"));
     for (int i = 0; i < 100; i++) {

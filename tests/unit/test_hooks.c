@@ -413,7 +413,7 @@ static void shutdown_waits_once_for_all_calls(void **state)
     fake_up_all(fake);
     struct ph_op *op = fake_shutdown(fake);
     for (int i = 1; i <= 30; i++) {
-        char id[8];
+        char id[16];
         snprintf(id, sizeof id, "c-%d", i);
         fake_down(fake, id, PH_EXIT_CODE, 0);
     }

@@ -365,7 +365,7 @@ static void find_each_other(const char *group, bool junk)
     char beacon[64];
     snprintf(beacon, sizeof beacon, "%s:%u", group, port);
     for (int i = 0; i < FOUND; i++) {
-        char name[8];
+        char name[16];
         struct ph_error error = {0};
         struct ph_links_config config = {.transport = ph_link_loop(),
                                          .transport_context = wire,
