@@ -352,8 +352,7 @@ static void migrate_ends_the_wait_for_another_node(void **state)
     fc_destroy(c);
 }
 
-/* The start of "p" has failed on n1. The check for the reason has not ended, nor has n2 answered.
- */
+/* "p" has failed to start on n1. The check for the reason has not ended, nor has n2 answered. */
 static struct fake_cluster *hand_on_amid_a_check(void)
 {
     struct fake_cluster *c = create_on_n1("args=program");
@@ -376,7 +375,7 @@ static void end_check(struct fake_cluster *c)
     fake_submit(fc_hub(c, 0), looked);
 }
 
-/* It ends after the pin. */
+/* The check ends after a pin has outdated it. */
 static void late_check_does_not_prolong_the_wait(void **state)
 {
     (void)state;
@@ -389,7 +388,7 @@ static void late_check_does_not_prolong_the_wait(void **state)
     fc_destroy(c);
 }
 
-/* All three come in one step, so the child is not stopped. */
+/* Stop, check and start come in one step, so the child is not stopped. */
 static void check_between_stop_and_start_does_not_prolong_the_wait(void **state)
 {
     (void)state;
