@@ -437,7 +437,7 @@ struct ph_hook_options {
 PH_MUST_CHECK int ph_hook_add(struct ph_hub *, const struct ph_hook_options *, struct ph_op **op,
                               struct ph_error *error);
 
-/* Removes a handler. A function still gets the events that wait for it, except on child_data_alter.
+/* Removes a handler. A function still gets all earlier events, except on child_data_alter.
  * Once the op has succeeded it never runs; it fails if the hub ends first. */
 PH_MUST_CHECK int ph_hook_remove(struct ph_hub *, const char *id, struct ph_op **op);
 

@@ -189,13 +189,19 @@ void ph_hook_let_go(struct ph_hub *hub, struct ph_hook_handler *handler)
 
 /* ---- The next handler ------------------------------------------------------------------------ */
 
-/* The first handler from `at` on that is to be told of the event. One that is being removed counts
- * while it has older events to pass on, which this one must not overtake. */
+/* A handler that is being removed stays in the chain while it has older events to get or to pass
+ * on, which a later one must not overtake. */
+static bool is_in_chain(const struct ph_hook_handler *handler)
+{
+    return !handler->removing || handler->coming || handler->onward.events.count;
+}
+
+/* The first handler from `at` on that is to be told of the event. */
 static struct ph_hook_handler *find(struct ph_hook_handler *at, int hook, const char *name,
                                     const struct ph_hook_news *news)
 {
-    while (at && (at->hook != hook || (at->removing && !at->onward.events.count) ||
-                  at->number >= news->before || (hook < 0 && strcmp(at->name, name) != 0)))
+    while (at && (at->hook != hook || !is_in_chain(at) || at->number >= news->before ||
+                  (hook < 0 && strcmp(at->name, name) != 0)))
         at = at->next;
     return at;
 }
@@ -220,9 +226,12 @@ static void lose_oldest(struct ph_hub *hub, struct ph_hook_handler *handler, con
 
 void ph_hook_lose_waiting(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
+    if (handler->coming)
+        ph_hook_drop(hub, handler, handler->coming, "it was removed");
+    handler->coming = 0;
     for (struct ph_hook_waiting *call = handler->line.first; call; call = call->next)
         call->news->exempt = true;
-    while (handler->line.first->next)
+    while (handler->waiting > 1)
         lose_oldest(hub, handler, "it was removed");
 }
 
@@ -241,6 +250,7 @@ void ph_hook_enqueue(struct ph_hub *hub, struct ph_hook_handler *handler,
 
 static void add_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_hook_news *news)
 {
+    handler->coming--;
     if (hub->hooks.over) {
         ph_hook_drop(hub, handler, 1, "the hub ended");
         return;
@@ -266,7 +276,7 @@ static struct ph_hook_news *take_onward(struct ph_hook_handler *handler)
 static void tell(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_hook_news *news)
 {
     for (; handler; handler = behind(handler, news)) {
-        if (!handler->removing)
+        if (handler->coming)
             add_call(hub, handler, news);
         if (hub->hooks.over || !behind(handler, news))
             continue;
@@ -306,7 +316,10 @@ void ph_hook_onward_fini(struct ph_hook_onward *onward)
 static void fire(struct ph_hub *hub, int hook, const char *name, const char *fields)
 {
     struct ph_hook_news *news = create_news(hub, fields);
-    tell(hub, find(hub->hooks.handlers, hook, name, news), news);
+    struct ph_hook_handler *first = find(hub->hooks.handlers, hook, name, news);
+    for (struct ph_hook_handler *at = first; at; at = behind(at, news))
+        at->coming += !at->removing;
+    tell(hub, first, news);
 }
 
 bool ph_hooks_wanted(const struct ph_hub *hub, enum ph_hook hook)

@@ -111,10 +111,11 @@ static void take_out(struct ph_hooks *hooks, struct ph_hook_handler *handler)
 
 /* ---- Answers ------------------------------------------------------------------------------- */
 
-/* Frees a handler that is being removed, once it has no call and nothing to pass on. */
+/* Frees a handler that is being removed, once no call is left or to come, and all is passed on. */
 static void review_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
-    if (!handler->removing || handler->offered || ph_wheel_is_armed(&handler->passing.timer))
+    if (!handler->removing || handler->offered || handler->coming ||
+        ph_wheel_is_armed(&handler->passing.timer))
         return;
     ph_hook_tell_dropped(hub, handler);
     take_out(&hub->hooks, handler);
@@ -343,7 +344,7 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
     }
     if (handler->offered && handler->hook == PH_HOOK_CHILD_DATA_ALTER)
         ph_hook_alter_skip(hub, handler);
-    else if (handler->offered && handler->exec) /* a C function gets all events that wait for it */
+    else if (handler->exec) /* a C function gets all events from before its removal */
         ph_hook_lose_waiting(hub, handler);
     ph_hook_release_onward(handler, NULL);
     pass_on(hub, handler);

@@ -84,8 +84,9 @@ struct ph_hook_handler {
     struct ph_hub_timer passing; /* armed while some of those two wait only for their step */
     struct ph_hook_task *task;   /* what the exec port knows the running call by */
     uint32_t waiting;            /* number of calls in `line` */
+    uint32_t coming;             /* events for it that still wait at handlers before it */
     uint32_t offered;            /* so many of its first calls are with the exec port; 0: idle */
-    bool spared, removing;       /* a stand-in gets the offered calls; it gets no new ones */
+    bool spared, removing;       /* a stand-in gets the offered calls; it gets no new events */
     bool late;                   /* the running call has timed out, but has not answered yet */
     struct ph_op *removal;       /* op of the request that removes this handler */
     uint64_t calls, failures, dropped, elapsed_ms;

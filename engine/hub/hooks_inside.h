@@ -51,7 +51,7 @@ void ph_hook_enqueue(struct ph_hub *, struct ph_hook_handler *, struct ph_hook_w
 void ph_hook_note_failure(struct ph_hub *, struct ph_hook_handler *, const char *why);
 /* Counts calls that are dropped, and has them recorded soon. `why` is a constant text. */
 void ph_hook_drop(struct ph_hub *, struct ph_hook_handler *, uint32_t count, const char *why);
-/* Drops all waiting calls of an executable that is being removed. */
+/* Drops all waiting and coming calls of an executable that is being removed. */
 void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *);
 /* Records the dropped calls that have not been recorded yet. */
 void ph_hook_tell_dropped(struct ph_hub *, struct ph_hook_handler *);

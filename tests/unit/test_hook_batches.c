@@ -168,6 +168,43 @@ static void removal_lets_no_event_overtake(void **state)
     assert_null(fake_take_verb(fake, FAKE_HOOK));
 }
 
+/* They still wait at the handler before it. It gets them in its turn, and no later one. */
+static void removed_function_gets_all_earlier_events(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "note", "first", 1, 0);
+    fake_hook_add(fake, "note", "last", 0, 0);
+    fake_dispatch(fake, "note", 1);
+    fake_dispatch(fake, "note", 2);
+    struct ph_op *removal = fake_hook_remove(fake, "last");
+    fake_dispatch(fake, "note", 3);
+    uint64_t first = assert_note(fake, 1);
+    for (int note = 1; note <= 2; note++) {
+        assert_false(ph_op_is_done(removal));
+        assert_null(fake_take_verb(fake, FAKE_HOOK));
+        fake_hook_done(fake, first, 0, NULL);
+        uint64_t last = assert_note(fake, note);
+        assert_int_equal(assert_note(fake, note + 1), first);
+        fake_hook_done(fake, last, 0, NULL);
+    }
+    assert_int_equal(fake_code(removal), 0);
+    fake_hook_done(fake, first, 0, NULL);
+    assert_null(fake_take_verb(fake, FAKE_HOOK));
+}
+
+/* An executable does not get them, and that is said. */
+static void removed_executable_reports_what_had_not_come_yet(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "note", "first", 1, 0);
+    add_executable(fake, "note", "last", 0, 0);
+    fake_dispatch(fake, "note", 1);
+    fake_dispatch(fake, "note", 2);
+    assert_int_equal(fake_code(fake_hook_remove(fake, "last")), 0);
+    assert_string_equal(fake_last(fake, "hook_dropped", "")->text,
+                        "last on note: not called for 2 events: it was removed");
+}
+
 /* The queue of an executable takes the whole backlog that the removed function passes on. */
 static void removal_overflows_no_queue(void **state)
 {
@@ -314,6 +351,8 @@ int main(void)
         NARRATIVE(late_batch_alters_no_child),
         NARRATIVE(removal_waits_for_the_batch),
         NARRATIVE(removal_lets_no_event_overtake),
+        NARRATIVE(removed_function_gets_all_earlier_events),
+        NARRATIVE(removed_executable_reports_what_had_not_come_yet),
         NARRATIVE(removal_overflows_no_queue),
         NARRATIVE(removal_fails_if_the_hub_ends_first),
         NARRATIVE(late_handler_passes_its_backlog_on_in_parts),
