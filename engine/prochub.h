@@ -126,7 +126,6 @@ PH_MUST_CHECK int ph_node_create(const struct ph_node_config *config, struct ph_
  * first. Never in a handler or callback. False: the time is up, as when a handler hangs. */
 bool ph_node_stop(struct ph_node *);
 uint64_t ph_node_stop_ms(struct ph_node *); /* how long that would take at most */
-
 /* The same, then closes the links and joins the threads. NULL is fine. */
 void ph_node_destroy(struct ph_node *);
 
@@ -142,7 +141,6 @@ void ph_thread_leave(void);
 /* Loads a module from a shared object that exports `const struct ph_module prochub_module`. Refused
  * with PH_EABI when it was built for another ABI, PH_EEXISTS when its name is taken. */
 PH_MUST_CHECK int ph_module_load(struct ph_node *, const char *path, struct ph_error *error);
-
 /* The same for a module of the program itself; it must outlive the node. */
 struct ph_module;
 PH_MUST_CHECK int ph_module_add(struct ph_node *, const struct ph_module *, struct ph_error *error);
@@ -296,7 +294,6 @@ struct ph_start_options {
 PH_MUST_CHECK int ph_start(struct ph_hub *, struct ph_ids *ids, struct ph_spec *spec,
                            const struct ph_start_options *options, struct ph_op **op,
                            struct ph_error *error);
-
 /* The same with a spec of its own for each id: `specs` has as many as there are ids, in their
  * order. They are referenced; the list is not kept. An on= that fits no node refuses them all. */
 PH_MUST_CHECK int ph_start_each(struct ph_hub *, struct ph_ids *ids, struct ph_spec *const *specs,
@@ -321,7 +318,6 @@ PH_MUST_CHECK int ph_forget(struct ph_hub *, struct ph_ids *ids, struct ph_op **
 /* Delivers a copy to a child: once and in order per sending thread, within the limits of
  * docs/cluster.md. Its mailbox outlives a restart. PH_ELIMIT: that, or the way there, is full. */
 PH_MUST_CHECK int ph_send(struct ph_hub *, const char *id, const void *data, size_t length);
-
 /* The same, and the op completes with the child's reply, or with a failure when the child fails
  * while it handles the call, is stopped, or cannot answer calls. */
 PH_MUST_CHECK int ph_call(struct ph_hub *, const char *id, const void *data, size_t length,
@@ -359,7 +355,6 @@ PH_MUST_CHECK int ph_drain(struct ph_hub *, const char *node, bool on, struct ph
 /* Hands all children of this node over and leaves the hub's cluster; the hub goes on alone and
  * empty. Done when it has left. */
 PH_MUST_CHECK int ph_leave(struct ph_hub *, struct ph_op **op);
-
 /* Takes a leave back: the hub meets the nodes that this one is linked with. */
 PH_MUST_CHECK int ph_join(struct ph_hub *, struct ph_op **op);
 
@@ -436,6 +431,11 @@ struct ph_hook_options {
  * handlers whose hook is the event's name. */
 PH_MUST_CHECK int ph_hook_add(struct ph_hub *, const struct ph_hook_options *, struct ph_op **op,
                               struct ph_error *error);
+
+/* As ph_hub_create, but with handlers that are there before a stored or arriving child starts. */
+PH_MUST_CHECK int ph_hub_create_with(struct ph_node *, const char *name, const char *const *options,
+                                     size_t count, const struct ph_hook_options *hooks,
+                                     size_t hook_count, struct ph_hub **, struct ph_error *error);
 
 /* Removes a handler. A function still gets all earlier events, except on child_data_alter.
  * Once the op has succeeded it never runs; it fails if the hub ends first. */

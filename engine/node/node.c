@@ -505,11 +505,58 @@ static int create_hub(struct ph_node *node, const struct ph_new_hub *wanted,
     return missed ? ph_hub_stop(&(*host)->hub, NULL, error) : 0;
 }
 
+struct first_hooks {
+    const struct ph_hook_options *list;
+    size_t count;
+};
+
+/* Nobody waits for the hub's answers, so what it would refuse is refused here. */
+static int check_hooks(const struct first_hooks *hooks, struct ph_error *error)
+{
+    if (hooks->count > PH_HOOKS_MAX)
+        return ph_error_set(error, PH_ELIMIT, "a hub has %d hook handlers at most", PH_HOOKS_MAX);
+    for (size_t i = 0; i < hooks->count; i++) {
+        int rc = ph_hook_check(&hooks->list[i], error);
+        if (rc)
+            return rc;
+        const char *id = hooks->list[i].id;
+        for (size_t before = 0; id && before < i; before++) {
+            const char *other = hooks->list[before].id;
+            if (other ? strcmp(id, other) == 0 : strncmp(id, "hook-", strlen("hook-")) == 0)
+                return ph_error_set(error, PH_EEXISTS,
+                                    "handler name '%s': an earlier one %s it; use another", id,
+                                    other ? "has" : "without a name may get");
+        }
+    }
+    return 0;
+}
+
+static void add_hooks(void *arg, struct ph_hub *hub)
+{
+    const struct first_hooks *hooks = arg;
+    for (size_t i = 0; i < hooks->count; i++)
+        (void)!ph_hook_add(hub, &hooks->list[i], NULL, NULL); /* checked, and the queue is empty */
+}
+
 int ph_hub_create(struct ph_node *node, const char *name, const char *const *texts, size_t count,
                   struct ph_hub **hub, struct ph_error *error)
 {
-    const struct ph_new_hub wanted = {.name = name, .options = texts, .option_count = count};
-    int rc = ph_hub_create_from(node, &wanted, hub, error);
+    return ph_hub_create_with(node, name, texts, count, NULL, 0, hub, error);
+}
+
+int ph_hub_create_with(struct ph_node *node, const char *name, const char *const *texts,
+                       size_t count, const struct ph_hook_options *list, size_t hook_count,
+                       struct ph_hub **hub, struct ph_error *error)
+{
+    struct first_hooks hooks = {list, hook_count};
+    const struct ph_new_hub wanted = {.name = name,
+                                      .options = texts,
+                                      .option_count = count,
+                                      .prepare = hook_count ? add_hooks : NULL,
+                                      .arg = &hooks};
+    int rc = check_hooks(&hooks, error);
+    if (rc == 0)
+        rc = ph_hub_create_from(node, &wanted, hub, error);
     if (rc || ph_sched_worker() == 0) /* the hub needs that worker */
         return rc;
     struct ph_waiter *waiter = ph_waiter_create();

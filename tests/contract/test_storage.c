@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -143,6 +144,58 @@ static void new_hub_knows_its_stored_children(void **state)
     }
 }
 
+static int count_call(void *arg, const struct ph_hook_call *call)
+{
+    (void)call;
+    atomic_fetch_add((atomic_uint *)arg, 1);
+    return 0;
+}
+
+/* Handlers that are added later would miss those that have started by then. */
+static void first_hooks_see_every_stored_child(void **state)
+{
+    atomic_uint altered = 0, inserted = 0;
+    const struct ph_hook_options hooks[] = {
+        {.hook = "child_data_alter", .function = count_call, .arg = &altered},
+        {.hook = "registry_pid_insert", .id = "table", .function = count_call, .arg = &inserted},
+    };
+    struct embedded n1 = embed_on(*state);
+    run(n1.shell, "start c-[1..3000] module=counter", NULL);
+    end(&n1);
+    n1.node = create_node(*state);
+    assert_int_equal(ph_hub_create_with(n1.node, "default", NULL, 0, hooks, 2, &n1.hub, NULL), 0);
+    assert_int_equal(ph_shell_open(n1.hub, &n1.shell), 0);
+    run(n1.shell, "wait running = 3000\nhook remove table", NULL);
+    assert_int_equal(altered, 3000);
+    assert_int_equal(inserted, 3000);
+    end(&n1);
+}
+
+/* The hub would leave such a handler out without a word. */
+static void bad_first_hook_makes_no_hub(void **state)
+{
+    static const struct {
+        const char *first_id, *id, *hook;
+        int code;
+    } cases[] = {
+        {"a", "b", "no name", PH_EUSAGE},
+        {"a", "a", "note", PH_EEXISTS},
+        {NULL, "hook-1", "note", PH_EEXISTS},
+    };
+    struct ph_node *node = create_node(*state);
+    struct ph_hub *hub;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct ph_hook_options hooks[] = {
+            {.hook = "note", .id = cases[i].first_id, .function = count_call},
+            {.hook = cases[i].hook, .id = cases[i].id, .function = count_call},
+        };
+        assert_int_equal(ph_hub_create_with(node, "default", NULL, 0, hooks, 2, &hub, NULL),
+                         cases[i].code);
+    }
+    assert_null(ph_hub_get(node, "default"));
+    ph_node_destroy(node);
+}
+
 static int read_none(void *arg, const char *hub, void (*take)(void *, struct ph_stored_record),
                      void *reader)
 {
@@ -267,6 +320,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(answered_changes_outlive_the_node, set_up, tear_down),
         cmocka_unit_test_setup_teardown(new_hub_knows_its_stored_children, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(first_hooks_see_every_stored_child, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(bad_first_hook_makes_no_hub, set_up, tear_down),
         cmocka_unit_test_setup_teardown(trace_may_create_a_hub, set_up, tear_down),
         cmocka_unit_test_setup_teardown(failed_storage_gets_everything_later, set_up, tear_down),
         cmocka_unit_test_setup_teardown(long_list_is_replaced, set_up, tear_down),
