@@ -94,7 +94,7 @@ static bool all_stay(const struct ph_hub *hub)
 }
 
 /* How long nothing may leave the node. A single failed start on another node does not last
- * 2 x dead-after. Replicas wait for their primaries to come up, and a deadline ends them anyway. */
+ * 2 x dead-after. Replicas wait for other instances to come up, and a deadline ends them anyway. */
 static uint64_t patience_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
     uint64_t for_ms = 2 * hub->cluster->dead_after_ms;
@@ -137,8 +137,8 @@ static const char no_target[] =
 static const char no_fit[] = "no other node can run what is left there: `children node:NAME` lists "
                              "it, and `child ID` says why";
 static const char no_primary[] =
-    "replicas are left there until their primaries run: `children where node = NAME` lists them, "
-    "and `drain NAME deadline=1s` ends them";
+    "replicas are left there until their primaries and successors run: `children where node = "
+    "NAME` lists them, and `drain NAME deadline=1s` ends them";
 
 /* Completes the request when the node has no children left, or only those that must stay. */
 void ph_cluster_check_drains(struct ph_hub *hub)

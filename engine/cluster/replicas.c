@@ -148,7 +148,8 @@ void ph_replicas_follow(struct ph_hub *hub, struct ph_entry *entry)
     if (!primary || ph_placement_state(primary) != PH_STATE_RUNNING)
         return;
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, &set);
-    bool surplus = child && !set.has[0] && set.ready && !ph_replica_pauses(ph_child_state(child)) &&
+    const struct ph_replica *own = child ? ph_entry_replica_rcu(entry, 0) : NULL;
+    bool surplus = own && set.ready && ph_replica_is_surplus(&set, ph_entry_spec_rcu(entry), own) &&
                    !ph_spread_is_due(hub, entry) &&
                    ph_cluster_owner(hub->cluster, entry) == primary->member;
     /* A node that a lock keeps out has the hub in its view already, but is in nobody's. */
