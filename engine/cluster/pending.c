@@ -30,6 +30,8 @@
 
 /* The verb of a start whose child runs, while its replicas do not yet. */
 #define AWAITS_REPLICAS PH_EVENT_CHILD_PREPARED
+/* That of a restart in turn whose child waits, since its node has yet to hear that others run. */
+#define AWAITS_NEWS PH_EVENT_CHILD_UP
 
 const char ph_pending_target_lost[] = "its target was lost: it moves when that is back";
 
@@ -344,6 +346,26 @@ static void try_settle_replicated(struct ph_hub *hub, struct ph_pending *pending
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
 }
 
+/* Its node has answered already, so only the rows tell whether the child comes up. */
+static void try_settle_late_restart(struct ph_hub *hub, struct ph_pending *pending)
+{
+    const struct ph_placement *at =
+        ph_cluster_live_placement(hub->cluster, pending->entry, PH_NO_MEMBER);
+    enum ph_state state = at ? ph_placement_state(at) : PH_STATE_STARTING;
+    bool waits = state == PH_STATE_BACKOFF && ph_placement_says_it_waits(at);
+    if (!ph_entry_spec_rcu(pending->entry)) {
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
+    } else if (state == PH_STATE_RUNNING) {
+        settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
+    } else if (waits && hub->now_ms < pending->until_ms) {
+        ph_due_touch_at(hub, pending->entry, pending->until_ms);
+    } else if (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED) {
+        const char *why = ph_placement_reason_rcu(at);
+        settle(hub, pending, PH_OUTCOME_FAILED, waits ? PH_EREFUSED : PH_EFAILED,
+               why ? why : "it has not come up");
+    }
+}
+
 /* Completes the request if the entry shows its outcome. See the head of this file. False: the
  * child's node may have to be asked. */
 static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
@@ -383,6 +405,8 @@ void ph_cluster_settle_by(struct ph_hub *hub, struct ph_entry *entry, struct ph_
             settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION, pending->cut_off);
         else if (pending->verb == PH_EVENT_PIN)
             try_settle_pin(hub, pending, found);
+        else if (pending->verb == AWAITS_NEWS)
+            try_settle_late_restart(hub, pending);
         else if (!try_settle(hub, pending))
             ask_whether_up(hub, pending);
     }
@@ -575,6 +599,25 @@ static void follow(struct ph_hub *hub, struct ph_pending *pending)
                    pending->entry, pending->token);
 }
 
+/* A restart in turn fails if the child has to wait. But not if this node sees all run that it
+ * needs: the job may just have restarted them, on a third node. */
+static bool waits_for_news(struct ph_hub *hub, const struct ph_pending *pending, const char *text)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(pending->entry);
+    struct ph_text why = PH_TEXT_INIT;
+    bool waits = pending->job->at_a_time && *text && spec && spec->after && !ph_spec_is_job(spec) &&
+                 !ph_after_lacks(hub, spec, &why);
+    ph_text_fini(&why);
+    return waits;
+}
+
+static void await_news(struct ph_hub *hub, struct ph_pending *pending)
+{
+    pending->verb = AWAITS_NEWS;
+    pending->until_ms = hub->now_ms + hub->cluster->dead_after_ms;
+    ph_cluster_touch(hub, pending->entry);
+}
+
 /* For the result. A node that has handed the child on answers when that runs on the next one, whose
  * row may come later. */
 static uint16_t node_of_success(struct ph_hub *hub, const struct ph_entry *entry,
@@ -613,6 +656,8 @@ void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, stru
             follow(hub, pending);
         else if (code == 0 && is_overtaken(pending))
             ph_cluster_settle(hub, pending->entry);
+        else if (code == 0 && waits_for_news(hub, pending, text))
+            await_news(hub, pending);
         else {
             pending->member = code ? member->slot : node_of_success(hub, pending->entry, member);
             settle(hub, pending, outcome, code, text);

@@ -32,7 +32,10 @@ struct ph_pending {
     struct ph_spec *spec; /* referenced; start: the one asked for; stop elsewhere: the last one */
     /* Of an instance. start: the one that its node was last asked about; stop: the one it saw. */
     uint64_t epoch;
-    uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
+    union {
+        uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
+        uint64_t until_ms;   /* restart in turn: how long the child may wait for others */
+    };
     const char *cut_off; /* why it fails at the next look at its entry, or NULL */
     uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
     bool replaces;       /* start: the child had another spec */

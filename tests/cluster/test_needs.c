@@ -359,6 +359,37 @@ static void rolling_restart_waits_for_what_it_restarts_itself(void **state)
     }
 }
 
+/* The node that is asked sees `db` run again before the node of `app` does. That news comes soon,
+ * or too late, or `app` cannot start any more. */
+static void rolling_restart_allows_for_late_news(void **state)
+{
+    (void)state;
+    static const int codes[] = {0, PH_EREFUSED, PH_EFAILED};
+    for (unsigned i = 0; i < sizeof codes / sizeof *codes; i++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char db[16], app[16];
+        struct ph_op *op;
+        begin_both(c, 0, db, app);
+        fake_up(fc_hub(c, 0), db);
+        fc_run(c, 1000);
+        fake_restart(fc_hub(c, 0), db);
+        fc_run(c, 100);
+        c->pipes[0][1].stream_ms = codes[i] == PH_EREFUSED ? 8000 : 200;
+        fake_up(fc_hub(c, 0), db);
+        fc_run(c, 20);
+        for (unsigned node = 0; node < 3; node++)
+            c->nodes[node]->fails_all = codes[i] == PH_EFAILED;
+        struct ph_event *event = fake_event(fc_hub(c, 2), PH_EVENT_RESTART, &op);
+        event->target.ids = fake_ids(app);
+        event->target.at_a_time = 1;
+        fake_submit(fc_hub(c, 2), event);
+        assert_int_equal(fc_wait(c, op, 100), 1);
+        assert_int_equal(fc_wait(c, op, 4000), codes[i]);
+        assert_int_equal(state_at(c, 2, app) == PH_STATE_RUNNING, codes[i] == 0);
+        fc_destroy(c);
+    }
+}
+
 /* Each child needs the next one, which the request names after it. Sorting takes several steps,
  * and a later request does not overtake it. */
 static void one_start_keeps_the_order_of_its_children(void **state)
@@ -693,6 +724,7 @@ int main(void)
         NEEDS_TEST(settled_does_not_wait_for_a_restarted_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         cmocka_unit_test(rolling_restart_waits_for_what_it_restarts_itself),
+        cmocka_unit_test(rolling_restart_allows_for_late_news),
         NEEDS_TEST(one_start_keeps_the_order_of_its_children),
         cmocka_unit_test(rollback_keeps_the_order_of_an_ending_node),
         NEEDS_TEST(replaced_child_may_have_to_wait),
