@@ -78,7 +78,8 @@ static uint64_t pause_ms(struct ph_hub *hub, const struct ph_transfer *move)
         return ph_fit_told(hub, entry, hub->cluster->members[move->member]);
     if (move->late || move->too_large)
         return ph_fit_sent_back(hub, entry);
-    if ((move->refused || ph_move_is_early(move)) && ph_move_is_misdirected(hub, move))
+    bool lost = !ph_cluster_in_view(hub->cluster, move->member);
+    if ((move->refused || lost || ph_move_is_early(move)) && ph_move_is_misdirected(hub, move))
         return 0; /* that says nothing about the next target */
     if (move->refused)
         return ph_fit_sent_back(hub, entry);
