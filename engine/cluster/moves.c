@@ -138,6 +138,9 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
                   : "its state is on its way: it cannot be called back";
     if (abort && move && !ph_move_is_early(move))
         return PH_EREFUSED;
+    *why = "is being moved: try again"; /* it may have arrived, and be held there by an abort */
+    if (ph_move_is_sent(entry))
+        return PH_ESTOPPING;
     *why = "it does not move, and is where it belongs";
     bool held = ph_entry_rare(entry)->retry_ms == PH_NEVER;
     bool refused = !move && is_pin_refused(hub, entry);

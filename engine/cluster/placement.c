@@ -44,6 +44,14 @@ static bool counts(const struct ph_cluster *cluster, const struct ph_placement *
 
 /* Prefers an instance that is not being moved, then the highest epoch: a node that moves the child
  * away is about to lose it. */
+static inline bool is_preferred(const struct ph_placement *one, const struct ph_placement *other)
+{
+    bool moves = ph_placement_state(one) == PH_STATE_MOVING;
+    if (moves != (ph_placement_state(other) == PH_STATE_MOVING))
+        return !moves;
+    return ph_placement_epoch(one) > ph_placement_epoch(other);
+}
+
 static inline struct ph_survey survey(const struct ph_cluster *cluster,
                                       const struct ph_entry *entry, uint16_t but)
 {
@@ -53,9 +61,7 @@ static inline struct ph_survey survey(const struct ph_cluster *cluster,
         if (at->member == but || !counts(cluster, at))
             continue;
         count++;
-        if (!best || (ph_placement_state(at) != PH_STATE_MOVING &&
-                      (ph_placement_state(best) == PH_STATE_MOVING ||
-                       ph_placement_epoch(at) > ph_placement_epoch(best))))
+        if (!best || is_preferred(at, best))
             best = at;
     }
     return (struct ph_survey){best, count};

@@ -136,6 +136,58 @@ static void refused_pin_can_be_retried_and_aborted(void **state)
     }
 }
 
+/* The source cannot know whether the child has arrived, and is held there by an abort. */
+static void retry_is_refused_while_the_state_is_on_its_way(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[1]->slow = true;
+    (void)fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD);
+    fc_run(c, 50);
+    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, false), 100), PH_ESTOPPING);
+    fc_destroy(c);
+}
+
+/* The third node still has the row of the first source when the child is about to move on. */
+static void request_goes_to_the_later_of_two_sources(void **state)
+{
+    (void)state;
+    for (unsigned first = 0; first < 2; first++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        const char *names[] = {"n1", "n2"};
+        fc_start(c, 0, "a");
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", names[first]), 1000), 0);
+        fc_settle(c);
+        c->nodes[!first]->slow = true;
+        (void)fc_pin_mode(c, 2, "a", names[!first], PH_MOVE_COLD);
+        fc_run(c, 50);
+        c->pipes[first][2].stream_ms = 400;
+        c->nodes[!first]->lazy = "a";
+        fake_up(fc_hub(c, !first), "a");
+        (void)fc_pin_mode(c, 2, "a", "n3", PH_MOVE_COLD);
+        fc_run(c, 50);
+        assert_int_equal(fc_wait(c, retry_or_abort(c, 2, "a", false), 100), 0);
+        fc_destroy(c);
+    }
+}
+
+/* The loss says nothing about the next target, so the children that were sent do not pause. */
+static void drain_goes_on_at_once_when_a_target_dies(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_start(c, 0, all);
+    fc_settle(c);
+    c->nodes[2]->slow = true;
+    struct ph_op *drain = fc_drain(c, 0, "n2", true);
+    assert_int_equal(fc_wait(c, drain, 200), 1);
+    fc_kill(c, 2, false);
+    assert_int_equal(fc_wait(c, drain, 1000), 0);
+    fc_destroy(c);
+}
+
 /* The request is lost with the session. */
 static void retry_on_another_node_fails_with_its_link(void **state)
 {
@@ -423,6 +475,9 @@ int main(void)
         cmocka_unit_test(return_after_a_crash_is_as_planned),
         cmocka_unit_test(plan_spreads_none_of_too_many),
         cmocka_unit_test(refused_pin_can_be_retried_and_aborted),
+        cmocka_unit_test(retry_is_refused_while_the_state_is_on_its_way),
+        cmocka_unit_test(request_goes_to_the_later_of_two_sources),
+        cmocka_unit_test(drain_goes_on_at_once_when_a_target_dies),
         cmocka_unit_test(retry_on_another_node_fails_with_its_link),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
