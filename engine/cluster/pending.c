@@ -9,6 +9,7 @@
  *            failed: another request moved or stopped it, or the target cannot take it
  *   others   the node with the child has answered
  *            failed: the node or the session was lost
+ *            a restart in turn whose child only waits for news: it runs (try_settle_late_restart)
  *
  * A start and a stop survive the loss of a node or session, because the intent does. A stop that
  * sees an instance before the intent that it follows writes its own intent later, in try_settle.

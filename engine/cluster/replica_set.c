@@ -17,18 +17,6 @@ bool ph_replica_is_ready(const struct ph_replica *replica)
     return replica && replica->report.state == PH_STATE_RUNNING && !replica->report.cold;
 }
 
-/* By `after=`, or by the recovery of its node. */
-static bool is_held(const struct ph_replica *replica)
-{
-    return replica->report.state == PH_STATE_BACKOFF && !replica->report.instance;
-}
-
-/* Its node is passed over until a try succeeds. Not for `after=`: the next node would wait, too. */
-static bool is_passed_over(const struct ph_replica *replica, const struct ph_spec *spec)
-{
-    return ph_replica_pauses(replica->report.state) && !(spec && spec->after && is_held(replica));
-}
-
 /* Sets the flags of the owners that may have a replica. */
 static void find_able(const struct ph_members *members, const struct ph_entry *entry,
                       const struct ph_spec *spec, bool *among)
@@ -36,7 +24,7 @@ static void find_able(const struct ph_members *members, const struct ph_entry *e
     ph_members_allow(members, spec, entry, among);
     for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
          at = ph_replica_next_rcu(at))
-        for (uint32_t i = 0; is_passed_over(at, spec) && i < members->owners.count; i++)
+        for (uint32_t i = 0; ph_replica_pauses(at->report.state) && i < members->owners.count; i++)
             among[i] &= members->owner_slot[i] != at->member;
 }
 
@@ -110,35 +98,48 @@ static uint32_t choose(const struct ph_members *members, const struct ph_entry *
     return count;
 }
 
-bool ph_replica_is_surplus(const struct ph_replica_set *set, const struct ph_spec *spec,
-                           const struct ph_replica *replica)
-{
-    return !set->has[replica->member] && !is_passed_over(replica, spec) &&
-           !(set->waits && ph_replica_is_ready(replica));
-}
-
 static bool is_in_view(const struct ph_members *members, const struct ph_replica *replica)
 {
     return replica->member < members->count && members->list[replica->member].in_view;
+}
+
+/* Are too few nodes chosen, while the replica of another one waits for its first instance? Under
+ * replica.factor=all no replica has a successor, so only the last one is kept for that. */
+static bool awaits_successor(const struct ph_members *members, const struct ph_entry *entry,
+                             uint32_t chosen)
+{
+    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
+    while (at && (at->report.state != PH_STATE_BACKOFF || at->report.instance ||
+                  !is_in_view(members, at)))
+        at = ph_replica_next_rcu(at);
+    if (!at)
+        return false;
+    uint32_t wanted = members->redundancy->copies(entry->id, members->replica_factor);
+    return chosen + 1 < (wanted == UINT32_MAX ? 2 : wanted);
+}
+
+bool ph_replica_is_surplus(const struct ph_replica_set *set, const struct ph_replica *replica)
+{
+    return !set->has[replica->member] && !ph_replica_pauses(replica->report.state) &&
+           !(set->waits && ph_replica_is_ready(replica));
 }
 
 void ph_replica_set_rcu(const struct ph_members *members, const struct ph_entry *entry,
                         uint16_t primary, struct ph_replica_set *set)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    const struct ph_replica *first = ph_entry_first_replica_rcu(entry);
-    bool replicates = members->replica_factor && spec && !ph_spec_is_job(spec);
+    uint32_t missing = 0;
     *set = (struct ph_replica_set){.surplus = false};
-    uint32_t chosen = replicates ? choose(members, entry, spec, primary, set->has) : 0;
-    uint32_t missing = chosen;
-    for (const struct ph_replica *at = first; at; at = ph_replica_next_rcu(at)) {
-        missing -= set->has[at->member] && (ph_replica_is_ready(at) || is_held(at));
-        if (replicates && is_held(at) && is_in_view(members, at))
-            set->waits |= set->has[at->member] || /* else: has no other node taken its place? */
-                          chosen + 1 < ph_replica_wanted_rcu(members, entry, spec);
+    if (members->replica_factor && spec && !ph_spec_is_job(spec)) {
+        missing = choose(members, entry, spec, primary, set->has);
+        set->waits = awaits_successor(members, entry, missing);
     }
-    for (const struct ph_replica *at = first; at; at = ph_replica_next_rcu(at))
-        set->surplus |= is_in_view(members, at) && ph_replica_is_surplus(set, spec, at);
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        if (set->has[at->member])
+            missing -= ph_replica_is_ready(at);
+        else if (is_in_view(members, at))
+            set->surplus |= ph_replica_is_surplus(set, at);
     set->ready = missing == 0;
 }
 
@@ -230,7 +231,7 @@ static bool look(const struct ph_hub *hub, const struct ph_entry *entry, struct 
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, set);
     for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
          at = ph_replica_next_rcu(at)) {
-        if (!ph_replica_is_outdated(at, primary) || is_held(at))
+        if (!ph_replica_is_outdated(at, primary))
             continue;
         set->ready &= !set->has[at->member];
         set->surplus |= set->waits && ph_replica_is_ready(at); /* it is not worth keeping */

@@ -149,7 +149,7 @@ void ph_replicas_follow(struct ph_hub *hub, struct ph_entry *entry)
         return;
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, &set);
     const struct ph_replica *own = child ? ph_entry_replica_rcu(entry, 0) : NULL;
-    bool surplus = own && set.ready && ph_replica_is_surplus(&set, ph_entry_spec_rcu(entry), own) &&
+    bool surplus = own && set.ready && ph_replica_is_surplus(&set, own) &&
                    !ph_spread_is_due(hub, entry) &&
                    ph_cluster_owner(hub->cluster, entry) == primary->member;
     /* A node that a lock keeps out has the hub in its view already, but is in nobody's. */

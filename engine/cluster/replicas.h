@@ -29,12 +29,12 @@
 /* The replicas of a child, as they should be and are. */
 struct ph_replica_set {
     bool has[PH_MEMBERS_MAX]; /* by slot: it should have a replica */
-    bool ready;               /* all of them have one that is ready, or waits for `after=` */
-    bool waits;               /* one that is needed waits for its first instance */
-    bool surplus;             /* another member has one that is to end then */
+    bool ready;               /* all of them have one that is ready */
+    bool waits;               /* a successor waits for `after=`, or for the recovery of its node */
+    bool surplus;             /* another member has one that is to end */
 };
 
-/* It waits for its next try, or its first. */
+/* A node whose replica waits for its next try is passed over, until one succeeds. */
 static inline bool ph_replica_pauses(enum ph_state state)
 {
     return state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
@@ -52,8 +52,7 @@ static inline bool ph_replica_is_outdated(const struct ph_replica *replica,
 void ph_replica_set_rcu(const struct ph_members *, const struct ph_entry *, uint16_t primary,
                         struct ph_replica_set *);
 /* Is that one to end when the set is ready? */
-bool ph_replica_is_surplus(const struct ph_replica_set *, const struct ph_spec *,
-                           const struct ph_replica *);
+bool ph_replica_is_surplus(const struct ph_replica_set *, const struct ph_replica *);
 /* The best member with a running replica that may become the primary, or PH_NO_MEMBER. */
 uint16_t ph_replica_heir_rcu(const struct ph_members *, const struct ph_entry *);
 /* Under active_active: is that member among the first of the child's order, which should have its

@@ -315,14 +315,6 @@ static struct fake_cluster *create_dependant(unsigned nodes)
     return c;
 }
 
-static unsigned count_waiting(struct fake_cluster *c)
-{
-    unsigned count = 0;
-    for (unsigned node = 1; node < NODES; node++)
-        count += c->nodes[node] && fake_state(fc_hub(c, node), "c-1") == PH_STATE_BACKOFF;
-    return count;
-}
-
 static struct ph_op *drain_node(struct fake_cluster *c, unsigned node)
 {
     char name[8];
@@ -335,7 +327,7 @@ static unsigned replica_node(struct fake_cluster *c)
     return (unsigned)__builtin_ctz(fc_replicas(c, "c-1", false));
 }
 
-/* A successor that waits for `after=` is not ready. No further node begins one in its place. */
+/* A successor that waits for `after=` is not ready. */
 static void replica_stays_while_its_successor_waits_for_others(void **state)
 {
     (void)state;
@@ -345,30 +337,12 @@ static void replica_stays_while_its_successor_waits_for_others(void **state)
         (void)drain_node(c, former);
         fc_run(c, 3000);
         fake_assert_state(fc_hub(c, former), "c-1", PH_STATE_RUNNING);
-        assert_int_equal(count_waiting(c), 1);
         fake_up(fc_hub(c, 0), "db");
         come_to_rest(c);
         assert_null(fake_child(fc_hub(c, former), "c-1"));
         fc_assert_copies(c, 1, 2, false);
         fc_destroy(c);
     }
-}
-
-/* It would wait in vain, and hold that drain up. */
-static void waiting_successor_ends_when_it_is_not_needed(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = create_dependant(NODES);
-    unsigned former = replica_node(c), waiting = 1;
-    (void)drain_node(c, former);
-    fc_run(c, 1000);
-    while (fake_state(fc_hub(c, waiting), "c-1") != PH_STATE_BACKOFF)
-        assert_in_range(++waiting, 1, NODES - 1);
-    (void)drain_node(c, waiting);
-    fc_run(c, 1000);
-    assert_null(fake_child(fc_hub(c, waiting), "c-1"));
-    fake_assert_state(fc_hub(c, former), "c-1", PH_STATE_RUNNING);
-    fc_destroy(c);
 }
 
 /* The same for the only node that is left, if its recovery holds the successor back. */
@@ -391,6 +365,27 @@ static void replica_stays_while_the_next_node_recovers(void **state)
     fc_destroy(c);
 }
 
+/* A further node stands in, also for a child with `after=`. Or each node has a replica anyway. */
+static void recovery_holds_no_drain_if_another_replica_runs(void **state)
+{
+    (void)state;
+    for (unsigned all = 0; all < 2; all++) {
+        struct fake_cluster *c = fc_create_settled(3, all ? PASSIVE "replica.factor=all" : PASSIVE);
+        fc_start(c, 0, "db");
+        fc_start_many(c, CHILDREN, "after=db");
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "db c-[1..24]", "n1"), 1000), 0);
+        assert_int_equal(fc_set(c, 0, "recovery.wait=1m"), 0);
+        fc_begin(c, 3,
+                 all ? PASSIVE "replica.factor=all recovery.wait=1m" : PASSIVE "recovery.wait=1m");
+        fc_link_all(c);
+        fc_run(c, 2000);
+        assert_int_equal(fc_wait(c, drain_node(c, 1), 1000), 0);
+        for (unsigned i = 1; i <= CHILDREN; i++)
+            fake_assert_state(fc_hub(c, 2), fc_id(i), PH_STATE_RUNNING);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,7 +400,7 @@ int main(void)
         cmocka_unit_test(only_replica_is_taken_although_it_has_crashed),
         cmocka_unit_test(state_of_a_crashed_replica_outlives_the_ready_one),
         cmocka_unit_test(replica_stays_while_its_successor_waits_for_others),
-        cmocka_unit_test(waiting_successor_ends_when_it_is_not_needed),
+        cmocka_unit_test(recovery_holds_no_drain_if_another_replica_runs),
         cmocka_unit_test(replica_stays_while_the_next_node_recovers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
