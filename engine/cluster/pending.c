@@ -377,6 +377,8 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
     bool starts = pending->verb == PH_EVENT_START;
     if (pending->verb == PH_EVENT_STOP && wanted)
         stop_again_or_fail(hub, pending);
+    else if (pending->verb == AWAITS_NEWS)
+        try_settle_late_restart(hub, pending);
     else if (pending->verb == AWAITS_REPLICAS && !ph_replicas_are_missing(hub, entry))
         try_settle_replicated(hub, pending);
     else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
@@ -406,8 +408,6 @@ void ph_cluster_settle_by(struct ph_hub *hub, struct ph_entry *entry, struct ph_
             settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION, pending->cut_off);
         else if (pending->verb == PH_EVENT_PIN)
             try_settle_pin(hub, pending, found);
-        else if (pending->verb == AWAITS_NEWS)
-            try_settle_late_restart(hub, pending);
         else if (!try_settle(hub, pending))
             ask_whether_up(hub, pending);
     }

@@ -43,8 +43,9 @@ static bool counts(const struct ph_cluster *cluster, const struct ph_placement *
 }
 
 /* Prefers an instance that is not being moved, then the highest epoch: a node that moves the child
- * away is about to lose it. */
-static inline bool is_preferred(const struct ph_placement *one, const struct ph_placement *other)
+ * away is about to lose it. Not inline, since most children have a single placement. */
+static __attribute__((noinline)) bool is_preferred(const struct ph_placement *one,
+                                                   const struct ph_placement *other)
 {
     bool moves = ph_placement_state(one) == PH_STATE_MOVING;
     if (moves != (ph_placement_state(other) == PH_STATE_MOVING))
