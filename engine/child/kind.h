@@ -166,7 +166,7 @@ struct ph_kind {
     /* Hub's actor: would the instance act on that signal, not die or ignore it? NULL: it would. */
     bool (*handles_signal)(const struct ph_child *, int signal_number);
     /* Any thread: how long the last instance that came up has needed. NULL: that is not timed. */
-    uint64_t (*start_ms)(const struct ph_child *);
+    uint64_t (*start_ms)(const struct ph_child *, bool after_standby);
     /* Hub's actor, when no instance exists: moves the unread messages to the end of `into`, in
      * order. A message that is being sent at the same time may remain. It goes with the next call,
      * or to the next instance. */

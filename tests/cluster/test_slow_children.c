@@ -87,17 +87,18 @@ static void slow_start_gets_its_time(void **state)
 static void last_start_counts_at_the_first_try(void **state)
 {
     static const struct {
-        const char *options;
+        const char *options, *spec;
         uint64_t time_ms;
     } cases[] = {
-        {"migrate.timeout=2s", 2 * (uint64_t)FC_TIMED_START_MS},
-        {"migrate.timeout=4s", 4000},               /* it fits with room to spare */
-        {"migrate.timeout=2s migration=hot", 2000}, /* the standby instance has started */
+        {"migrate.timeout=2s", "args=timed", 2 * (uint64_t)FC_TIMED_START_MS},
+        {"migrate.timeout=4s", "args=timed", 4000},               /* it fits with room to spare */
+        {"migrate.timeout=2s migration=hot", "args=timed", 2000}, /* the standby has done that */
+        {"migrate.timeout=2s migration=hot", "args=warms-up", 2 * (uint64_t)FC_TIMED_START_MS},
     };
     (void)state;
     for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
         struct fake_cluster *c = fc_create_settled(2, cases[i].options);
-        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), "c", "args=timed"), 1000), 0);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), "c", cases[i].spec), 1000), 0);
         assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "c", "n1"), 1000), 0);
         fc_settle(c);
         c->nodes[TARGET]->slow = fc_hub(c, SOURCE)->hub.options.migration != PH_MIGRATION_HOT;
@@ -204,28 +205,50 @@ static void time_for_a_start_is_limited(void **state)
     fc_destroy(c);
 }
 
-/* Without the longer time the node would end with the state. */
-static void slow_save_leaves_with_its_node(void **state)
+/* The second try is late, too, but the node would end before the child is back. */
+static void ending_node_calls_no_child_back_at_the_last_moment(void **state)
 {
     char id[16];
-    struct work work = {0};
     (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=2s");
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s shutdown.timeout=9s");
     fc_start_one(c, id);
-    c->nodes[SOURCE]->busy = true;
-    struct ph_op *leave = fc_leave(c, SOURCE);
-    for (unsigned step = 0; step < 150; step++, fc_run(c, STEP_MS)) {
-        struct ph_child *child = child_on(c, SOURCE, id);
-        if (!has_worked(c, &work, child, PH_STATE_MOVING, SLOW_MS))
-            continue;
-        c->nodes[SOURCE]->busy = false;
-        ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
-        c->nodes[SOURCE]->busy = true;
-    }
-    assert_int_equal(fc_wait(c, leave, STEP_MS), 0);
-    assert_int_equal(aborts(c), 1);
+    (void)fake_shutdown(fc_hub(c, SOURCE));
+    run_slow_starts(c, id, (uint64_t[]){PH_NEVER, PH_NEVER}, 7000);
+    struct ph_child *child = child_on(c, TARGET, id);
+    assert_non_null(child);
+    uint64_t epoch = child->epoch;
+    fc_run(c, 3000);
+    fake_up(fc_hub(c, TARGET), id);
+    assert_int_equal(child_on(c, TARGET, id)->epoch, epoch);
     assert_string_equal(fc_state(c, id), "born n1 n1 n2");
     fc_destroy(c);
+}
+
+/* Within its shutdown= the first save counts. Without the longer time for a second one the node
+ * would end with the state. */
+static void slow_save_leaves_with_its_node(void **state)
+{
+    (void)state;
+    for (unsigned late = 0; late < 2; late++) {
+        char id[16];
+        struct work work = {0};
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=2s");
+        fc_start_one(c, id);
+        c->nodes[SOURCE]->busy = true;
+        struct ph_op *leave = fc_leave(c, SOURCE);
+        for (unsigned step = 0; step < 150; step++, fc_run(c, STEP_MS)) {
+            struct ph_child *child = child_on(c, SOURCE, id);
+            if (!has_worked(c, &work, child, PH_STATE_MOVING, late ? 2 * SLOW_MS : SLOW_MS))
+                continue;
+            c->nodes[SOURCE]->busy = false;
+            ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
+            c->nodes[SOURCE]->busy = true;
+        }
+        assert_int_equal(fc_wait(c, leave, STEP_MS), 0);
+        assert_int_equal(aborts(c), late);
+        assert_string_equal(fc_state(c, id), late ? "born n1 n1 n2" : "born n1 n2");
+        fc_destroy(c);
+    }
 }
 
 /* Its node is not settled either, although another one has the request. */
@@ -252,6 +275,7 @@ int main(void)
         cmocka_unit_test(longer_time_ends_early),
         cmocka_unit_test(slow_start_leaves_with_its_node),
         cmocka_unit_test(time_for_a_start_is_limited),
+        cmocka_unit_test(ending_node_calls_no_child_back_at_the_last_moment),
         cmocka_unit_test(slow_save_leaves_with_its_node),
         cmocka_unit_test(slow_stop_unsettles_its_node),
     };

@@ -670,17 +670,18 @@ static void state_of_a_stopped_save_is_dropped(void **state)
     contract_free_child(stage);
 }
 
-/* A move allows for that time on its target. */
+/* A move allows for that time on its target; a hot one only for what follows `role active`. */
 static void time_of_the_last_start_is_known(void **state)
 {
     struct contract_stage *stage = *state;
-    contract_make_child(
-        stage, real_shell_spec("echo ok >&3; exec cat <&3 >/dev/null", "socket=yes alive=20ms"));
-    assert_int_equal(ph_kind_process.start_ms(stage->child), 0);
+    contract_make_child(stage, real_shell_spec("sleep .05; echo ok >&3; exec cat <&3",
+                                               "socket=yes check=exec:sleep\t.03"));
+    assert_int_equal(ph_kind_process.start_ms(stage->child, false), 0);
     uint64_t began_ms = ph_now_ms();
     contract_start(stage);
     contract_wait_ups(stage, 1);
-    assert_in_range(ph_kind_process.start_ms(stage->child), 20, ph_now_ms() - began_ms);
+    assert_in_range(ph_kind_process.start_ms(stage->child, false), 80, ph_now_ms() - began_ms);
+    assert_in_range(ph_kind_process.start_ms(stage->child, true), 30, ph_now_ms() - began_ms - 50);
     contract_order(stage, PH_ORDER_KILL);
     contract_wait_downs(stage, 1);
     contract_free_child(stage);

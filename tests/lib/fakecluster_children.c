@@ -428,9 +428,11 @@ static bool kid_may_lack(const struct ph_spec *spec)
     return has_args(spec, "program") || has_args(spec, "plain-program") || has_args(spec, "loaded");
 }
 
-static uint64_t kid_start_ms(const struct ph_child *child)
+static uint64_t kid_start_ms(const struct ph_child *child, bool after_standby)
 {
-    return has_args(ph_child_spec_rcu(child), "timed") ? FC_TIMED_START_MS : 0;
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    bool timed = has_args(spec, "warms-up") || (has_args(spec, "timed") && !after_standby);
+    return timed ? FC_TIMED_START_MS : 0;
 }
 
 static bool kid_stores_state(const struct ph_child *child)

@@ -94,8 +94,9 @@ struct ph_process_info {
     char unwell[160];     /* how its `check=` fails; "" once one has succeeded */
 };
 void ph_process_inspect_any(const struct ph_process *, struct ph_process_info *);
-/* Time from the start, or the activation, of the last instance that came up until it did. */
-uint64_t ph_process_start_ms_any(const struct ph_process *);
+/* Time from the start, or the activation, of the last instance that came up until it did.
+ * `after_standby`: only the part of it that a standby instance cannot have done. */
+uint64_t ph_process_start_ms_any(const struct ph_process *, bool after_standby);
 /* Has it stored a descriptor under the name "state"? */
 bool ph_process_stores_state_any(const struct ph_process *);
 /* Only the process id (0: none). Costs one load. */

@@ -743,9 +743,10 @@ uint64_t ph_process_pid_any(const struct ph_process *process_const)
     return (uint64_t)atomic_load_explicit(&process->pid, memory_order_relaxed);
 }
 
-uint64_t ph_process_start_ms_any(const struct ph_process *process)
+uint64_t ph_process_start_ms_any(const struct ph_process *process, bool after_standby)
 {
-    return atomic_load_explicit(&process->start_ms, memory_order_relaxed);
+    return atomic_load_explicit(after_standby ? &process->active_ms : &process->start_ms,
+                                memory_order_relaxed);
 }
 
 /* Is the signal in a mask of /proc/PID/status? `line` is how that begins. */

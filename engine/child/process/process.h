@@ -113,6 +113,7 @@ struct ph_process {
     struct ph_memcopy copy;
     struct ph_alarm copying;
     struct ph_exit exit;               /* how it ended */
+    uint64_t works_ms;                 /* when it has accepted the active role */
     uint64_t begun_ms, notes_since_ms; /* of its start or activation; of the count of `notes` */
     uint32_t notes, notes_suppressed;
 
@@ -121,10 +122,10 @@ struct ph_process {
 
     /* Any thread. */
     struct ph_mailbox mail;
-    atomic_bool ready, mail_posted; /* a command to read `mail` is queued */
-    atomic_ullong handled;          /* messages that the present or last instance was given */
-    atomic_ullong start_ms;         /* see ph_process_start_ms_any */
-    atomic_bool stores_state;       /* `store` has PH_FD_STATE */
+    atomic_bool ready, mail_posted;    /* a command to read `mail` is queued */
+    atomic_ullong handled;             /* messages that the present or last instance was given */
+    atomic_ullong start_ms, active_ms; /* see ph_process_start_ms_any */
+    atomic_bool stores_state;          /* `store` has PH_FD_STATE */
     atomic_int pid;
     pthread_mutex_t lock; /* guards ring, status and unwell */
     struct ph_logring ring;

@@ -163,9 +163,9 @@ static bool kind_stores_state(const struct ph_child *child)
     return ph_process_stores_state_any(process_of(child));
 }
 
-static uint64_t kind_start_ms(const struct ph_child *child)
+static uint64_t kind_start_ms(const struct ph_child *child, bool after_standby)
 {
-    return ph_process_start_ms_any(process_of(child));
+    return ph_process_start_ms_any(process_of(child), after_standby);
 }
 
 static void kind_forward(struct ph_child *child, struct ph_queue *into)

@@ -24,6 +24,7 @@ static void protocol_standby(struct ph_child_protocol *protocol)
 static void protocol_works(struct ph_child_protocol *protocol)
 {
     of_protocol(protocol)->works = true;
+    of_protocol(protocol)->works_ms = ph_now_ms();
     ph_process_check_ready(of_protocol(protocol));
 }
 

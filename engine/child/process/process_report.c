@@ -139,6 +139,17 @@ void ph_process_tell_to_end(struct ph_process *process)
                   process->spec->stop_main);
 }
 
+/* Relaxed: the report that it is up orders them. */
+static void time_start(struct ph_process *process)
+{
+    uint64_t now_ms = ph_now_ms();
+    uint64_t active_ms = process->stood_by ? process->begun_ms
+                         : process->works  ? process->works_ms
+                                           : now_ms;
+    atomic_store_explicit(&process->start_ms, now_ms - process->begun_ms, memory_order_relaxed);
+    atomic_store_explicit(&process->active_ms, now_ms - active_ms, memory_order_relaxed);
+}
+
 static void tell_up(struct ph_process *process)
 {
     if (process->up)
@@ -146,9 +157,7 @@ static void tell_up(struct ph_process *process)
     process->up = true;
     /* Relaxed: only shown to operators. */
     atomic_store_explicit(&process->ready, true, memory_order_relaxed);
-    /* Relaxed: the report below orders it. */
-    atomic_store_explicit(&process->start_ms, ph_now_ms() - process->begun_ms,
-                          memory_order_relaxed);
+    time_start(process);
     ph_process_watchdog_arm(process);
     if (process->passive) /* it has no socket to be asked by */
         ph_kind_prepared(process->child, process->instance);
