@@ -19,13 +19,11 @@ uint64_t ph_move_time_to_prepare_ms(const struct ph_hub *hub, const struct ph_en
     return ph_deadline(hub->options.hot_child_timeout_ms, spec ? spec->shutdown_ms : 0);
 }
 
-/* A node that leaves has no time to resume a child only to save it again. */
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     uint64_t time_ms = allow_for(ph_entry_rare(entry)->save_ms, hub->options.hot_state_timeout_ms);
     uint64_t cold_ms = ph_child_spec_rcu(ph_entry_child(entry))->shutdown_ms;
-    bool short_pause = ph_entry_move(entry)->hot && !hub->cluster->leaving;
-    return short_pause || time_ms > cold_ms ? time_ms : cold_ms;
+    return ph_entry_move(entry)->hot || time_ms > cold_ms ? time_ms : cold_ms;
 }
 
 /* A node that leaves keeps half of its time for the child's return and another try. The source
@@ -54,13 +52,14 @@ static uint64_t needed_on_target_ms(const struct ph_transfer *move)
     return last_ms > resumed_ms ? last_ms : resumed_ms;
 }
 
-/* A node that ends before the child could return and move again would take the state with it. Its
- * hub still has to end if the child hangs on the target. */
-static bool ends_too_soon(const struct ph_hub *hub, uint64_t needed_ms)
+/* A node that ends before the child could return and move again would take the state with it. Only
+ * an earlier return tells how long that takes. The hub still has to end if the child hangs. */
+static bool ends_too_soon(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     uint64_t end_ms = hub->shutdown_timer.timer.deadline_ms;
-    return hub->stopping && hub->now_ms + needed_ms + PH_MOVE_RETRY_MS > end_ms &&
-           hub->now_ms < end_ms + needed_ms;
+    uint64_t back_ms = ph_entry_rare(entry)->start_ms;
+    return hub->stopping && back_ms && hub->now_ms + back_ms + PH_MOVE_RETRY_MS > end_ms &&
+           hub->now_ms < end_ms + PH_MOVE_RETRY_MS;
 }
 
 /* In a new session the state or its answer may be lost, and only a CANCEL tells. */
@@ -69,8 +68,8 @@ bool ph_move_time_remains(const struct ph_hub *hub, const struct ph_transfer *mo
     if (move->confirmed ||
         move->sent_session != ph_member_session(hub->cluster->members[move->member]))
         return false;
-    uint64_t needed_ms = needed_on_target_ms(move), time_ms = time_to_start_ms(hub, needed_ms);
-    return ends_too_soon(hub, needed_ms) ||
+    uint64_t time_ms = time_to_start_ms(hub, needed_on_target_ms(move));
+    return ends_too_soon(hub, move->entry) ||
            (time_ms > hub->options.migrate_timeout_ms && hub->now_ms - move->taken_ms < time_ms);
 }
 

@@ -17,8 +17,8 @@ enum { PH_MOVE_TIME_FACTOR_MAX = 8 };
 /* For a standby instance on that member: hot.child_timeout, after an active replica has ended. */
 uint64_t ph_move_time_to_prepare_ms(const struct ph_hub *, const struct ph_entry *,
                                     uint16_t member);
-/* For the save of the entry's hot move: at least hot.state_timeout. Without a standby instance, and
- * on a node that leaves, also at least shutdown=, as in a cold move. */
+/* For the save of the entry's hot move: at least hot.state_timeout. Without a standby instance also
+ * at least shutdown=, as in a cold move. */
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *, const struct ph_entry *);
 /* For an instance here to come up, before it is moved again: at least migrate.timeout. */
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *, const struct ph_entry *);

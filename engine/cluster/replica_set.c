@@ -234,7 +234,9 @@ static bool look(const struct ph_hub *hub, const struct ph_entry *entry, struct 
         if (!ph_replica_is_outdated(at, primary))
             continue;
         set->ready &= !set->has[at->member];
-        set->surplus |= set->waits && ph_replica_is_ready(at); /* it is not worth keeping */
+        /* It is not worth keeping for a successor that waits. */
+        set->surplus |=
+            set->waits && ph_replica_is_ready(at) && is_in_view(ph_members_rcu(hub), at);
     }
     return true;
 }

@@ -224,31 +224,43 @@ static void ending_node_calls_no_child_back_at_the_last_moment(void **state)
     fc_destroy(c);
 }
 
-/* Within its shutdown= the first save counts. Without the longer time for a second one the node
- * would end with the state. */
-static void slow_save_leaves_with_its_node(void **state)
+/* A slow first start says nothing about a return, and the target may hang. */
+static void ending_node_calls_back_a_child_that_never_returned(void **state)
 {
     (void)state;
-    for (unsigned late = 0; late < 2; late++) {
-        char id[16];
-        struct work work = {0};
-        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=2s");
-        fc_start_one(c, id);
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s shutdown.timeout=5s");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), "c", "args=timed"), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "c", "n1"), 1000), 0);
+    fc_settle(c);
+    c->nodes[TARGET]->slow = true;
+    (void)fake_shutdown(fc_hub(c, SOURCE));
+    fc_run(c, TIMEOUT_MS + 2 * STEP_MS);
+    assert_int_equal(aborts(c), 1);
+    fc_destroy(c);
+}
+
+/* Without the longer time the node would end with the state. */
+static void slow_save_leaves_with_its_node(void **state)
+{
+    char id[16];
+    struct work work = {0};
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=2s");
+    fc_start_one(c, id);
+    c->nodes[SOURCE]->busy = true;
+    struct ph_op *leave = fc_leave(c, SOURCE);
+    for (unsigned step = 0; step < 150; step++, fc_run(c, STEP_MS)) {
+        struct ph_child *child = child_on(c, SOURCE, id);
+        if (!has_worked(c, &work, child, PH_STATE_MOVING, SLOW_MS))
+            continue;
+        c->nodes[SOURCE]->busy = false;
+        ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
         c->nodes[SOURCE]->busy = true;
-        struct ph_op *leave = fc_leave(c, SOURCE);
-        for (unsigned step = 0; step < 150; step++, fc_run(c, STEP_MS)) {
-            struct ph_child *child = child_on(c, SOURCE, id);
-            if (!has_worked(c, &work, child, PH_STATE_MOVING, late ? 2 * SLOW_MS : SLOW_MS))
-                continue;
-            c->nodes[SOURCE]->busy = false;
-            ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
-            c->nodes[SOURCE]->busy = true;
-        }
-        assert_int_equal(fc_wait(c, leave, STEP_MS), 0);
-        assert_int_equal(aborts(c), late);
-        assert_string_equal(fc_state(c, id), late ? "born n1 n1 n2" : "born n1 n2");
-        fc_destroy(c);
     }
+    assert_int_equal(fc_wait(c, leave, STEP_MS), 0);
+    assert_int_equal(aborts(c), 1);
+    assert_string_equal(fc_state(c, id), "born n1 n1 n2");
+    fc_destroy(c);
 }
 
 /* Its node is not settled either, although another one has the request. */
@@ -276,6 +288,7 @@ int main(void)
         cmocka_unit_test(slow_start_leaves_with_its_node),
         cmocka_unit_test(time_for_a_start_is_limited),
         cmocka_unit_test(ending_node_calls_no_child_back_at_the_last_moment),
+        cmocka_unit_test(ending_node_calls_back_a_child_that_never_returned),
         cmocka_unit_test(slow_save_leaves_with_its_node),
         cmocka_unit_test(slow_stop_unsettles_its_node),
     };
