@@ -431,15 +431,15 @@ struct ph_hook_options {
  * handlers whose hook is the event's name. */
 PH_MUST_CHECK int ph_hook_add(struct ph_hub *, const struct ph_hook_options *, struct ph_op **op,
                               struct ph_error *error);
-
-/* As ph_hub_create, but with handlers that are there before a stored or arriving child starts. */
-PH_MUST_CHECK int ph_hub_create_with(struct ph_node *, const char *name, const char *const *options,
-                                     size_t count, const struct ph_hook_options *hooks,
-                                     size_t hook_count, struct ph_hub **, struct ph_error *error);
-
 /* Removes a handler. A function still gets all earlier events, except on child_data_alter.
  * Once the op has succeeded it never runs; it fails if the hub ends first. */
 PH_MUST_CHECK int ph_hook_remove(struct ph_hub *, const char *id, struct ph_op **op);
+
+/* As ph_hub_create, but with handlers that are there before a stored or arriving child starts.
+ * `options` ends with NULL, and `hooks` with a zeroed one. Either may be NULL. */
+PH_MUST_CHECK int ph_hub_create_with(struct ph_node *, const char *name, const char *const *options,
+                                     const struct ph_hook_options *hooks, struct ph_hub **hub,
+                                     struct ph_error *error);
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 

@@ -538,31 +538,38 @@ static void add_hooks(void *arg, struct ph_hub *hub)
         (void)!ph_hook_add(hub, &hooks->list[i], NULL, NULL); /* checked, and the queue is empty */
 }
 
-int ph_hub_create(struct ph_node *node, const char *name, const char *const *texts, size_t count,
-                  struct ph_hub **hub, struct ph_error *error)
+static int create_and_await(struct ph_node *node, const struct ph_new_hub *wanted,
+                            struct ph_hub **hub, struct ph_error *error)
 {
-    return ph_hub_create_with(node, name, texts, count, NULL, 0, hub, error);
-}
-
-int ph_hub_create_with(struct ph_node *node, const char *name, const char *const *texts,
-                       size_t count, const struct ph_hook_options *list, size_t hook_count,
-                       struct ph_hub **hub, struct ph_error *error)
-{
-    struct first_hooks hooks = {list, hook_count};
-    const struct ph_new_hub wanted = {.name = name,
-                                      .options = texts,
-                                      .option_count = count,
-                                      .prepare = hook_count ? add_hooks : NULL,
-                                      .arg = &hooks};
-    int rc = check_hooks(&hooks, error);
-    if (rc == 0)
-        rc = ph_hub_create_from(node, &wanted, hub, error);
+    int rc = ph_hub_create_from(node, wanted, hub, error);
     if (rc || ph_sched_worker() == 0) /* the hub needs that worker */
         return rc;
     struct ph_waiter *waiter = ph_waiter_create();
     rc = ph_host_await_journal(ph_host_of(*hub), waiter); /* nobody can cancel that */
     ph_waiter_destroy(waiter);
     return rc;
+}
+
+int ph_hub_create(struct ph_node *node, const char *name, const char *const *texts, size_t count,
+                  struct ph_hub **hub, struct ph_error *error)
+{
+    const struct ph_new_hub wanted = {.name = name, .options = texts, .option_count = count};
+    return create_and_await(node, &wanted, hub, error);
+}
+
+int ph_hub_create_with(struct ph_node *node, const char *name, const char *const *texts,
+                       const struct ph_hook_options *list, struct ph_hub **hub,
+                       struct ph_error *error)
+{
+    struct first_hooks hooks = {.list = list};
+    struct ph_new_hub wanted = {
+        .name = name, .options = texts, .prepare = add_hooks, .arg = &hooks};
+    while (texts && texts[wanted.option_count])
+        wanted.option_count++;
+    while (list && (list[hooks.count].hook || list[hooks.count].function || list[hooks.count].exec))
+        hooks.count++;
+    int rc = check_hooks(&hooks, error);
+    return rc ? rc : create_and_await(node, &wanted, hub, error);
 }
 
 int ph_hub_create_from(struct ph_node *node, const struct ph_new_hub *wanted, struct ph_hub **hub,

@@ -158,12 +158,14 @@ static void first_hooks_see_every_stored_child(void **state)
     const struct ph_hook_options hooks[] = {
         {.hook = "child_data_alter", .function = count_call, .arg = &altered},
         {.hook = "registry_pid_insert", .id = "table", .function = count_call, .arg = &inserted},
+        {0},
     };
+    const char *const options[] = {"migration=hot", NULL};
     struct embedded n1 = embed_on(*state);
     run(n1.shell, "start c-[1..3000] module=counter", NULL);
     end(&n1);
     n1.node = create_node(*state);
-    assert_int_equal(ph_hub_create_with(n1.node, "default", NULL, 0, hooks, 2, &n1.hub, NULL), 0);
+    assert_int_equal(ph_hub_create_with(n1.node, "default", options, hooks, &n1.hub, NULL), 0);
     assert_int_equal(ph_shell_open(n1.hub, &n1.shell), 0);
     run(n1.shell, "wait running = 3000\nhook remove table", NULL);
     assert_int_equal(altered, 3000);
@@ -188,10 +190,13 @@ static void bad_first_hook_makes_no_hub(void **state)
         const struct ph_hook_options hooks[] = {
             {.hook = "note", .id = cases[i].first_id, .function = count_call},
             {.hook = cases[i].hook, .id = cases[i].id, .function = count_call},
+            {0},
         };
-        assert_int_equal(ph_hub_create_with(node, "default", NULL, 0, hooks, 2, &hub, NULL),
+        assert_int_equal(ph_hub_create_with(node, "default", NULL, hooks, &hub, NULL),
                          cases[i].code);
     }
+    const char *const options[] = {"migration=hot", "no=option", NULL};
+    assert_int_equal(ph_hub_create_with(node, "default", options, NULL, &hub, NULL), PH_EUSAGE);
     assert_null(ph_hub_get(node, "default"));
     ph_node_destroy(node);
 }
